@@ -162,7 +162,6 @@ static int start_backend(struct registry_instance *instance,
     instance->saved_state.disable_descriptor_cache =
         instance->desired_state.disable_descriptor_cache;
     instance->saved_state.disable_redirects = start_params->disable_redirects;
-    instance->saved_state.overrides_drain_timeout = start_params->params->overrides_drain_timeout;
     start_params->disable_debug_server = instance->saved_state.disable_debug_server;
     if (instance->saved_state.backend != REGISTRY_BACKEND_SYSTEMD)
         return registry_process_tracker_start(&instance->processes, instance->fsm.slot,

@@ -43,7 +43,7 @@ static const struct wire_field registry_desired_state_fields[] = {
     WIRE_TEXT_FIELD(registry_desired_state, params.certificate_path),
     WIRE_BOOL_FIELD(registry_desired_state, disable_descriptor_cache),
     WIRE_BOUNDED_INT_FIELD(registry_desired_state, params.stall_timeout_ns, INT64_MAX),
-    WIRE_BOOL_FIELD(registry_desired_state, params.overrides_drain_timeout),
+    WIRE_BOOL_FIELD(registry_desired_state, reserved),
     WIRE_BOOL_FIELD(registry_desired_state, wants_drain_status),
     WIRE_INT_FIELD(registry_desired_state, users_item),
     WIRE_BOOL_FIELD(registry_desired_state, params.has_created_store),
@@ -112,7 +112,7 @@ static const struct wire_field draining_process_fields[] = {
 static const struct wire_field drain_status_fields[] = {
     WIRE_TEXT_FIELD(registry_drain_status, name),
     WIRE_BOUNDED_INT_FIELD(registry_drain_status, pid, INT64_MAX),
-    WIRE_BOOL_FIELD(registry_drain_status, overrides_drain_timeout),
+    WIRE_BOOL_FIELD(registry_drain_status, reserved),
     WIRE_BOOL_FIELD(registry_drain_status, lacks_debug_server),
     WIRE_BOOL_FIELD(registry_drain_status, is_restart_deferred),
     WIRE_ARRAY_FIELD(registry_drain_status, processes, process_count, draining_process_fields),

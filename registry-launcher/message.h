@@ -82,6 +82,7 @@ struct registry_desired_state {
      */
     int64_t unanswered_ns;
     bool disable_redirects; /* Starts the registry so that it serves all downloads itself. */
+    bool reserved;
 };
 
 struct registry_status {
@@ -120,10 +121,10 @@ struct registry_status {
 /* Sent at each change, which is once per second while a process drains. */
 struct registry_drain_status {
     char name[REGISTRY_NAME_BYTES];
-    int64_t pid;                  /* The current process, which the next two members describe. */
-    bool overrides_drain_timeout; /* See struct registry_params. */
-    bool lacks_debug_server;      /* The debug port was busy at the start, and is free now. */
-    bool is_restart_deferred;     /* A restart waits because all slots are in use. */
+    int64_t pid; /* The current process, which `lacks_debug_server` describes. */
+    bool reserved;
+    bool lacks_debug_server;  /* The debug port was busy at the start, and is free now. */
+    bool is_restart_deferred; /* A restart waits because all slots are in use. */
     uint8_t process_count;
     /* The processes that have received SIGTERM. */
     struct registry_drain_status_process {

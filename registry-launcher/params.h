@@ -86,8 +86,6 @@ struct registry_params {
     int64_t drain_timeout_ns; /* Maximum time from SIGTERM to SIGKILL. */
     /* SIGKILL comes early if no connection makes progress for this long; 0 disables that. */
     int64_t stall_timeout_ns;
-    /* Overrides http.draintimeout at the registry's start, so that only the two above apply. */
-    bool overrides_drain_timeout;
     /*
      * The registry releases its port when it starts draining, so during a restart the new process
      * can start at once.

@@ -147,7 +147,6 @@ static void send_drain_status(struct registry_instance *instance)
     memset(&status, 0, sizeof(status));
     memcpy(status.name, instance->status.name, sizeof(status.name));
     status.pid = instance->saved_state.pid;
-    status.overrides_drain_timeout = instance->saved_state.overrides_drain_timeout;
     status.disable_redirects = instance->saved_state.disable_redirects;
     status.can_disable_redirects = true;
     status.lacks_debug_server =

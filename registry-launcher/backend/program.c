@@ -142,8 +142,6 @@ static bool add_env_vars_for_start_options(const struct registry_backend_start_p
         result = registry_environment_add(environment, REGISTRY_ENVIRONMENT_NO_UPLOAD_PURGING);
     if (result == REGISTRY_ENVIRONMENT_OK && start_params->disable_descriptor_cache)
         result = registry_environment_disable_cache(environment);
-    if (result == REGISTRY_ENVIRONMENT_OK && start_params->params->overrides_drain_timeout)
-        result = registry_environment_replace(environment, REGISTRY_ENVIRONMENT_LONG_DRAIN);
     if (result == REGISTRY_ENVIRONMENT_OK && start_params->disable_debug_server)
         result = registry_environment_replace(environment, REGISTRY_ENVIRONMENT_NO_DEBUG_SERVER);
     if (result == REGISTRY_ENVIRONMENT_OK && start_params->disable_redirects)

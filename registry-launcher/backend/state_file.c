@@ -48,7 +48,7 @@ static const struct wire_field state_file_fields[] = {
     WIRE_TEXT_FIELD(registry_state_file, first_draining_process.cgroup),
     WIRE_BOOL_FIELD(registry_state_file, uses_second_slot),
     WIRE_BOOL_FIELD(registry_state_file, disable_descriptor_cache),
-    WIRE_BOOL_FIELD(registry_state_file, overrides_drain_timeout),
+    WIRE_BOOL_FIELD(registry_state_file, reserved),
     WIRE_BOOL_FIELD(registry_state_file, disable_debug_server),
     WIRE_BOUNDED_INT_FIELD(registry_state_file, slot, REGISTRY_SLOT_COUNT - 1),
     WIRE_ARRAY_FIELD(registry_state_file, draining_processes, slot_count, draining_process_fields),

@@ -35,7 +35,8 @@ struct registry_state_file {
     uint8_t backend;
     /* Options that the process was started with. */
     bool readonly, disable_upload_purging, disable_descriptor_cache;
-    bool overrides_drain_timeout, disable_debug_server, disable_redirects;
+    bool disable_debug_server, disable_redirects;
+    bool reserved;
     /* Digest of the configuration that the process was started with, or whose users it took. */
     char config_digest[REGISTRY_DIGEST_BYTES];
     /* Digest that names the directory of the configuration bundle in use; "" if none. */

@@ -88,7 +88,6 @@ registry_environment_add_file(struct registry_environment *environment, char *by
 #define REGISTRY_ENVIRONMENT_NO_UPLOAD_PURGING                                                     \
     "REGISTRY_STORAGE_MAINTENANCE_UPLOADPURGING={\"enabled\":false}"
 /* The longest value of drain_timeout, so that regha-launcher alone ends the drain. */
-#define REGISTRY_ENVIRONMENT_LONG_DRAIN      "REGISTRY_HTTP_DRAINTIMEOUT=24h"
 #define REGISTRY_ENVIRONMENT_NO_DEBUG_SERVER "REGISTRY_HTTP_DEBUG_ADDR=\"\""
 #define REGISTRY_ENVIRONMENT_NO_REDIRECTS    "REGISTRY_STORAGE_REDIRECT_DISABLE=true"
 /*

@@ -82,28 +82,6 @@ bool bundle_publish_is_waiting_for_nodes(const struct world *world)
     return false;
 }
 
-/* Returns a new reference to the bundle of a generation, or NULL with `err` set. */
-static struct bundle_buffer *load_bundle_of_generation(const struct agreement *agreement,
-                                                       uint64_t generation, struct err *err)
-{
-    const struct world_bundle *bundle_status = &agreement->registry->bundle;
-    struct bundle_buffer *files = NULL;
-
-    for (size_t i = 0; i < bundle_status->history_count && generation > 0; i++)
-        if (bundle_status->history[i].generation == generation)
-            return bundle_store_read_bundle(agreement->store.job.dir,
-                                            bundle_status->history[i].digest, err);
-    if (generation > 0)
-        err_set(err, ENOENT,
-                "generation %llu is not stored on this node; see reghactl bundle history",
-                (unsigned long long)generation);
-    else if (!agreement->local_bundle)
-        err_set(err, ENOENT, "cannot read the registry's configuration files on this node");
-    else
-        bundle_buffer_replace_ref(&files, agreement->local_bundle);
-    return files;
-}
-
 int bundle_publish_buffer(struct agreement *agreement, struct bundle_buffer *bundle_data,
                           enum bundle_publish_cause cause, uid_t uid, struct err *err)
 {
@@ -153,29 +131,26 @@ static int check_no_file_vanished(const struct agreement *agreement, struct err 
                 : 0;
 }
 
-int bundle_publish_begin(struct world_registry *registry, uint64_t generation,
-                         enum bundle_publish_cause cause, uid_t uid, struct err *err)
+int bundle_publish_begin(struct world_registry *registry, enum bundle_publish_cause cause,
+                         uid_t uid, struct err *err)
 {
     struct agreement *agreement = registry->bundle_consensus;
     const struct bundle_step_state *state = &agreement->state;
+    struct bundle_buffer *files = agreement->local_bundle;
 
-    if (state->is_proposing_version && generation == 0 &&
+    if (state->is_proposing_version &&
         strcmp(state->proposal_ballot.version.digest, state->own_report.config_files_digest) == 0)
         return 0; /* These files are already being published; the caller waits for that outcome. */
     int r = check_can_publish(agreement, err);
-    if (r == 0 && generation == 0)
-        r = check_no_file_vanished(agreement, err);
     if (r < 0)
         return r;
-    struct bundle_buffer *bundle_data = load_bundle_of_generation(agreement, generation, err);
-    if (!bundle_data)
-        return -ENOENT;
-    r = registry_cache_check_login(agreement->replication->registry_cache, &registry->settings,
-                                   bundle_data->bytes, bundle_data->length_bytes, err);
+    if (!files)
+        return err_set(err, ENOENT, "cannot read the registry's configuration files on this node");
+    r = check_no_file_vanished(agreement, err);
     if (r == 0)
-        r = bundle_publish_buffer(agreement, bundle_data, cause, uid, err);
-    bundle_buffer_unref(bundle_data);
-    return r;
+        r = registry_cache_check_login(agreement->replication->registry_cache, &registry->settings,
+                                       files->bytes, files->length_bytes, err);
+    return r < 0 ? r : bundle_publish_buffer(agreement, files, cause, uid, err);
 }
 
 static int resume_voting(struct agreement *agreement, uid_t uid, struct err *err)

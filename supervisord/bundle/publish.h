@@ -11,12 +11,11 @@
 #include "supervisord/bundle/agreement.h"
 
 /*
- * Starts publishing the bundle of an earlier `generation`, or this node's local files if
- * `generation` is 0. The outcome appears in registry->bundle.publish_attempt. Returns -EALREADY if
- * the bundle is already current.
+ * Starts publishing this node's files. The outcome appears in registry->bundle.publish_attempt.
+ * Returns -EALREADY if the bundle is already current.
  */
-int bundle_publish_begin(struct world_registry *registry, uint64_t generation,
-                         enum bundle_publish_cause cause, uid_t uid, struct err *err);
+int bundle_publish_begin(struct world_registry *registry, enum bundle_publish_cause cause,
+                         uid_t uid, struct err *err);
 
 /* Like bundle_publish_begin(), for any bundle. */
 int bundle_publish_buffer(struct agreement *agreement, struct bundle_buffer *bundle_data,

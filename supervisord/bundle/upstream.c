@@ -81,11 +81,11 @@ static int find_login(struct bundle_upstream *upstream, const struct bundle *bun
                       const struct yaml_tree_node *proxy, struct err *err)
 {
     const char *helper = find_text(yaml_tree_find(proxy, "exec"), "command");
-    const struct bundle_item *file = find_file(bundle, BUNDLE_UPSTREAM_LOGIN_VARIABLE);
+    const struct bundle_item *file = find_file(bundle, REGISTRY_UPSTREAM_LOGIN_VARIABLE);
 
-    if (helper && strcmp(basename(helper), "cache-login") != 0)
+    if (helper && strcmp(basename(helper), REGISTRY_UPSTREAM_LOGIN_HELPER) != 0)
         return 0;
-    if (helper && find_variable(bundle, BUNDLE_UPSTREAM_LOGIN_VARIABLE)) {
+    if (helper && find_variable(bundle, REGISTRY_UPSTREAM_LOGIN_VARIABLE)) {
         const int r = file ? read_login(upstream, file, err) : 0;
 
         if (r < 0 || !file)

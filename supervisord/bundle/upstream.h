@@ -12,9 +12,6 @@
 #include "base/arena.h"
 #include "probes/check/message.h"
 
-/* Names the file with the login for the upstream; see etc/cache-login. */
-#define BUNDLE_UPSTREAM_LOGIN_VARIABLE "UPSTREAM_LOGIN_FILE"
-
 /* Distribution trusts this token server without proxy.trustedrealms. */
 #define BUNDLE_UPSTREAM_DOCKER_HUB        "https://registry-1.docker.io"
 #define BUNDLE_UPSTREAM_DOCKER_HUB_TOKENS "https://auth.docker.io"

@@ -27,7 +27,7 @@ static const struct wire_field job_fields[] = {
     WIRE_BOUNDED_INT_FIELD(gc_job, settings.unanswered_request_wait_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_INT_FIELD(gc_job, settings.max_requests_per_s),
     WIRE_BOOL_FIELD(gc_job, dry_run),
-    WIRE_BOOL_FIELD(gc_job, readonly),
+    WIRE_BOOL_FIELD(gc_job, reserved_flag),
     WIRE_BOOL_FIELD(gc_job, has_other_nodes),
     WIRE_BOUNDED_INT_FIELD(gc_job, lease_timeout_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_TEXT_FIELD(gc_job, node_name),
@@ -43,7 +43,7 @@ static const struct wire_field job_fields[] = {
     WIRE_BOUNDED_INT_FIELD(gc_job, settings.retention_rule_count, SETTINGS_GC_RETENTION_RULES_MAX),
     WIRE_TEXT_FIELD(gc_job, repository_to_delete),
     WIRE_BOOL_FIELD(gc_job, has_single_copy),
-    WIRE_INT_FIELD(gc_job, interrupted_pause_id),
+    WIRE_INT_FIELD(gc_job, reserved),
     WIRE_BOOL_FIELD(gc_job, applies_grace_to_uploads),
     WIRE_BOOL_FIELD(gc_job, should_remove_unreadable),
     WIRE_BOUNDED_INT_FIELD(gc_job, settings.keep_deleted_ns, INT64_MAX),
@@ -61,7 +61,7 @@ static const struct wire_field job_fields[] = {
 
 static const struct wire_field request_fields[] = {
     WIRE_BOUNDED_INT_FIELD(gc_request, kind, GC_REQUEST_CHECK_REPLICAS),
-    WIRE_BOOL_FIELD(gc_request, readonly),
+    WIRE_BOOL_FIELD(gc_request, reserved),
     WIRE_INT_FIELD(gc_request, id),
     WIRE_BOUNDED_INT_FIELD(gc_request, duration_ns, GC_MESSAGE_DURATION_MAX_NS),
     WIRE_TEXT_FIELD(gc_request, registry),
@@ -92,8 +92,8 @@ static const struct wire_field report_fields[] = {
     WIRE_INT_FIELD(gc_report, blobs_in_grace_period),
     WIRE_INT_FIELD(gc_report, untagged_manifests),
     WIRE_INT_FIELD(gc_report, request_count),
-    WIRE_INT_FIELD(gc_report, pause_count),
-    WIRE_BOUNDED_INT_FIELD(gc_report, longest_pause_ns, INT64_MAX),
+    WIRE_INT_FIELD(gc_report, reserved[0]),
+    WIRE_INT_FIELD(gc_report, reserved[1]),
     WIRE_BOOL_FIELD(gc_report, may_have_deleted_objects),
     WIRE_BOOL_FIELD(gc_report, is_bucket_versioned),
     WIRE_TEXT_FIELD(gc_report, reason),
@@ -222,7 +222,7 @@ uint64_t gc_message_hash_rule(const struct settings_gc *settings,
 
 bool gc_message_needs_lease(const struct gc_job *job)
 {
-    return !job->dry_run && job->task != GC_TASK_RECOVER && !gc_message_is_eviction(job);
+    return !job->dry_run && !gc_message_is_eviction(job);
 }
 
 const char *gc_message_phase_name(enum gc_phase phase)

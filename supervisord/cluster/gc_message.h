@@ -5,7 +5,7 @@
  * reghad sends one gc_job to regha-gc, followed by one message for each retention rule. regha-gc may
  * send gc_report, gc_storage_problem, gc_removal, gc_repository_usage and gc_image at any time.
  * reghad answers each gc_request with one gc_reply. Requests are also sent between nodes and stored
- * in files, so their layout must stay compatible across versions.
+ * in files, so their layout must stay compatible across versions. A reserved member is always 0.
  */
 #ifndef SUPERVISORD_CLUSTER_GC_MESSAGE_H
 #define SUPERVISORD_CLUSTER_GC_MESSAGE_H
@@ -32,8 +32,7 @@ enum gc_task {
     GC_TASK_COLLECT,
     GC_TASK_USAGE,
     GC_TASK_VERIFY,
-    GC_TASK_RECOVER, /* Completes the deletions of a pause that an older release left unfinished. */
-    GC_TASK_RESUME,  /* Finishes an interrupted removal, if the storage has its journal. */
+    GC_TASK_RESUME = 4, /* Finishes an interrupted removal, if the storage has its journal. */
     GC_TASK_UNDELETE,
     GC_TASK_IMAGES,
 };
@@ -49,7 +48,7 @@ struct gc_restore_target {
 struct gc_job {
     struct settings_gc settings;
     bool dry_run;
-    bool readonly;            /* No effect; an older reghad sends it. */
+    bool reserved_flag;
     bool has_single_copy;     /* The value of store.single_copy. */
     bool has_other_nodes;     /* Other nodes may run this registry too. */
     int64_t lease_timeout_ns; /* How long the first request for the lease may wait. */
@@ -71,7 +70,7 @@ struct gc_job {
      * older collector would ignore that and delete the whole repository.
      */
     char repository_to_delete[GC_MESSAGE_REPOSITORY_BYTES];
-    uint64_t interrupted_pause_id; /* For GC_TASK_RECOVER. */
+    uint64_t reserved;
     bool applies_grace_to_uploads; /* The grace period replaces the registry's age for uploads. */
     bool should_remove_unreadable;
     struct gc_restore_target restore;
@@ -81,14 +80,8 @@ struct gc_job {
 
 enum gc_request_kind {
     GC_REQUEST_CHECK_GC_ALLOWED, /* Check that a job without a lease has not been stopped. */
-    /* Only older releases send the next five kinds; see core/gc/legacy_pause.h. */
-    GC_REQUEST_PAUSE_REGISTRY,
-    GC_REQUEST_EXTEND_PAUSE,
-    GC_REQUEST_RESUME_REGISTRY,
-    GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED,
-    GC_REQUEST_CHECK_QUOTA_RECOVERY,
     /* Check that all storage nodes are up. reghad answers this request without the other nodes. */
-    GC_REQUEST_CHECK_STORAGE_NODES,
+    GC_REQUEST_CHECK_STORAGE_NODES = 6,
     /*
      * Check that this collector is the only one of the cluster that writes, and that no registry has
      * an in-memory cache. The reply may take `duration_ns`. Between nodes, a
@@ -120,8 +113,8 @@ struct gc_broken_tags {
 
 struct gc_request {
     uint8_t kind;
-    bool readonly; /* Used only by older releases. */
-    uint64_t id;   /* Random, and the same in all requests of one job or pause. */
+    bool reserved;
+    uint64_t id; /* Random, and the same in all requests of one job. */
     int64_t duration_ns;
     /* reghad fills in the remaining members before it forwards the request. */
     char registry[REGISTRY_NAME_BYTES];
@@ -160,8 +153,8 @@ struct gc_report {
     /* Number of unreferenced blobs that are kept because they are younger than gc.grace. */
     uint64_t blobs_in_grace_period;
     uint64_t untagged_manifests; /* Number of untagged manifests that are kept. */
-    uint64_t request_count, pause_count;
-    int64_t longest_pause_ns;
+    uint64_t request_count;
+    uint64_t reserved[2];
     /* At least one DELETE request may have been sent to the storage. */
     bool may_have_deleted_objects;
     /* The S3 bucket has versioning, so it keeps deleted objects as old versions. */

@@ -210,14 +210,6 @@ static void encode_replica(struct tlv_writer *writer, const struct peer_status_r
     append_tlv_if(writer, TLV_REPLICA, memcmp(replica, &none, sizeof(none)) != 0);
 }
 
-static void encode_gc_pause(struct tlv_writer *writer, const struct peer_status_gc_pause *pause)
-{
-    tlv_put_number(writer, pause->pause_id, 8);
-    tlv_put_number(writer, pause->registry_name_hash, 4);
-    tlv_put_number(writer, pause->duration_ms, 4);
-    append_tlv_if(writer, TLV_UNRECOVERED_GC_PAUSE, pause->pause_id != 0);
-}
-
 static void encode_probe_result(struct tlv_writer *writer, const struct peer_status_probe *probe)
 {
     tlv_put_number(writer, probe->name_hash, 4);
@@ -437,7 +429,6 @@ size_t peer_status_encode(const struct peer_status *status, uint8_t *bytes, size
     bytes[writer.used_bytes++] = MAGIC_BYTE_0;
     bytes[writer.used_bytes++] = MAGIC_BYTE_1;
     encode_node_status(&writer, status);
-    encode_gc_pause(&writer, &status->unrecovered_pause);
     encode_router_flag_bitmap(&writer, TLV_VRIDS_ELIGIBLE_FOR_ACTIVE, status,
                               PEER_STATUS_MAY_BECOME_ACTIVE);
     encode_router_flag_bitmap(&writer, TLV_FORCED_HANDOVERS, status, PEER_STATUS_HANDOVER_FORCED);
@@ -581,15 +572,6 @@ static void parse_replica(struct tlv *tlv, struct peer_status_replica *replica)
     replica->scan_percent = (uint8_t)tlv_get_number(tlv, 1);
     replica->scan_age_ms = tlv_get_number(tlv, 4);
     replica->sequence = tlv_get_number(tlv, 4);
-}
-
-static void parse_gc_pause(struct tlv *tlv, struct peer_status_gc_pause *pause)
-{
-    pause->pause_id = tlv_get_u64(tlv);
-    pause->registry_name_hash = tlv_get_number(tlv, 4);
-    pause->duration_ms = tlv_get_number(tlv, 4);
-    if (pause->pause_id == 0) /* There is no pause, so the other fields have no meaning. */
-        *pause = (struct peer_status_gc_pause){.pause_id = 0};
 }
 
 static void parse_requirements(struct tlv *tlv, struct peer_status_requirements *result)
@@ -857,8 +839,6 @@ static void parse_tlv(uint8_t tag, struct tlv *tlv, struct peer_status *status)
         parse_requirement_gap(tlv, &status->requirements);
     else if (tag == TLV_REPLICA)
         parse_replica(tlv, &status->replica);
-    else if (tag == TLV_UNRECOVERED_GC_PAUSE)
-        parse_gc_pause(tlv, &status->unrecovered_pause);
     else if (tag == TLV_GC_REMOVAL)
         status->gc_removal_name_hash = tlv_get_number(tlv, 4);
     else if (tag == TLV_PROBE_RESULT)

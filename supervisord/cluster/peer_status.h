@@ -250,13 +250,6 @@ struct peer_status_health {
     struct peer_status_issue issues[PEER_STATUS_ISSUES_MAX]; /* The most severe; causes first. */
 };
 
-/* A gc pause after which pushes must wait for a recovery (gc/recovery.h). Has no padding. */
-struct peer_status_gc_pause {
-    uint64_t pause_id; /* 0 if there is no such pause. */
-    uint32_t registry_name_hash;
-    uint32_t duration_ms; /* The whole duration of the pause, or 0 once it has expired. */
-};
-
 /* The store's disk with the least free space, for display. All zero if none is measured. */
 struct peer_status_disk {
     uint64_t used_bytes, free_bytes;
@@ -313,7 +306,6 @@ struct peer_status {
      * VRID.
      */
     struct peer_status_router routers[PEER_STATUS_VRID_COUNT];
-    struct peer_status_gc_pause unrecovered_pause;
     uint32_t gc_removal_name_hash; /* The registry in which gc has begun to delete; 0 if none. */
     struct peer_status_replica replica;
     struct peer_status_requirements requirements;

@@ -46,8 +46,7 @@ enum tag {
     TLV_IMAGE_PULL_ERROR = 12,
     /* Has no value; its presence means that the node cannot report its load-balanced ports yet. */
     TLV_LB_PORTS_NOT_READY = 13,
-    /* Pause ID (8 bytes), hash of the registry's name (4), duration in milliseconds (4). */
-    TLV_UNRECOVERED_GC_PAUSE = 14,
+    /* 14 is reserved. */
     /* An enum free_space_level (1 byte) for each TLV_REGISTRY_STATUS that comes earlier. */
     TLV_SPACE_LEVELS = 15,
     TLV_GC_REMOVAL = 16, /* Hash of the name of the registry in which gc is deleting (4 bytes). */

@@ -92,27 +92,18 @@ static int poll_config_publish_result(struct command_call *call)
                                generation);
 }
 
-static int start_publishing_config(struct command_call *call, struct world_registry *registry,
-                                   uint64_t generation)
+static int start_publishing_config(struct command_call *call, struct world_registry *registry)
 {
     struct err err;
-    enum bundle_publish_cause cause = BUNDLE_PUBLISH_CAUSE_MANUAL;
+    const enum bundle_publish_cause cause = strcmp(call->definition->name, "bundle retry") == 0
+                                                ? BUNDLE_PUBLISH_CAUSE_RETRY
+                                                : BUNDLE_PUBLISH_CAUSE_MANUAL;
 
-    if (generation > 0)
-        cause = BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK;
-    else if (strcmp(call->definition->name, "bundle retry") == 0)
-        cause = BUNDLE_PUBLISH_CAUSE_RETRY;
-
-    if (generation > 0 && bundle_shared_is_in_force(call->context->core->bundles))
-        return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
-                                   "not published: the configuration is shared; use reghactl "
-                                   "revision list and reghactl revision restore, or edit the "
-                                   "files and run reghactl apply");
     if (bundle_shared_is_in_force(call->context->core->bundles))
         return command_call_finish(call, WORLD_COMMAND_PRECONDITION_UNMET,
                                    "not published: the configuration is shared; edit the files and "
                                    "run reghactl apply");
-    const int r = bundle_publish_begin(registry, generation, cause, call->uid, &err);
+    const int r = bundle_publish_begin(registry, cause, call->uid, &err);
     if (r == -EALREADY)
         return command_call_finish(call, WORLD_COMMAND_DONE, "nothing to publish: %s", err.text);
     if (r < 0)
@@ -128,7 +119,7 @@ static int publish_local_config_files(struct command_call *call)
     int result;
     struct world_registry *registry = get_registry_if_config_read_done(call, &result);
 
-    return registry ? start_publishing_config(call, registry, 0) : result;
+    return registry ? start_publishing_config(call, registry) : result;
 }
 
 /*
@@ -165,24 +156,6 @@ int command_bundle_diff(struct command_call *call)
 int command_bundle_publish(struct command_call *call)
 {
     return request_config_file_read(call, reread_config_files_then_publish);
-}
-
-int command_bundle_rollback(struct command_call *call)
-{
-    if (call->line.argument_count == 1 && !command_call_imply_registry(call, 0))
-        return WORLD_COMMAND_USAGE_ERROR;
-    struct world_registry *registry = find_registry_from_argument(call);
-    char *end;
-    const unsigned long long generation = strtoull(call->line.arguments[1], &end, 10);
-
-    if (!registry)
-        return WORLD_COMMAND_USAGE_ERROR;
-    if (*end != '\0' || generation == 0)
-        return command_call_finish(
-            call, WORLD_COMMAND_USAGE_ERROR,
-            "invalid generation number \"%.40s\"; see reghactl bundle history",
-            call->line.arguments[1]);
-    return start_publishing_config(call, registry, generation);
 }
 
 int command_bundle_resume_voting(struct command_call *call)

@@ -79,7 +79,7 @@ void gc_output_format_summary(const struct gc_coordinator_run *run,
 
     if (report->phase == GC_PHASE_FAILED)
         strbuf_format_message(text, WORLD_GC_SUMMARY_BYTES, "not completed: %s", report->reason);
-    else if (run->job.task == GC_TASK_RECOVER || run->job.task == GC_TASK_RESUME)
+    else if (run->job.task == GC_TASK_RESUME)
         snprintf(text, WORLD_GC_SUMMARY_BYTES,
                  "recovering from an interrupted garbage collection: %s",
                  gc_message_phase_name(report->phase));

@@ -16,7 +16,6 @@
 #include "supervisord/core/inputs/proxy_watch.h"
 #include "supervisord/core/issuer_link.h"
 #include "supervisord/core/state/freeze.h"
-#include "supervisord/settings/model/protection.h"
 #include "supervisord/settings/model/router_family.h"
 #include "supervisord/world/client_view.h"
 
@@ -134,11 +133,8 @@ static int record_failure(struct command_call *call, const char *report)
     return WORLD_COMMAND_DONE;
 }
 
-/* `text_hash` is that of regha.conf on disk, or "" to compare only the registries' files. */
-static bool has_outdated_files(const struct world *world, const char *text_hash)
+static bool has_outdated_files(const struct world *world)
 {
-    if (text_hash[0] != '\0' && strtoul(text_hash, NULL, 10) != world->settings->config_text_hash)
-        return true;
     for (size_t i = 0; i < world->registry_count; i++)
         if (world->registries[i]->bundle.differs_from_local_files)
             return true;
@@ -152,14 +148,6 @@ static bool requires_login(const struct world *world, const char *name)
     return registry && registry->settings.is_config_parsed && !registry->settings.is_open;
 }
 
-/* Whether reghad runs without `require_login = false`. */
-static bool expects_login(const struct world *world, const char *name)
-{
-    const struct world_registry *registry = world_find_registry(world, name);
-
-    return registry && !registry->settings.may_be_open;
-}
-
 /*
  * Whether the first registry has evidently never had the probes' image. A lost image may be the only
  * sign of a wrong storage, so setup must not replace it.
@@ -170,14 +158,6 @@ static bool needs_probe_image(const struct world *world, struct monotime now)
 
     return registry && probe_image_is_missing_everywhere(world, registry, now) &&
            registry->check.history.worked_with[PROBE_CHECK_BLOB] == 0;
-}
-
-static int write_protections(struct command_call *call, const char *name)
-{
-    const struct world_registry *registry = world_find_registry(&call->context->core->world, name);
-
-    return command_call_finish(call, WORLD_COMMAND_DONE, "%u",
-                               registry ? protection_find_all(&registry->settings) : 0);
 }
 
 /* Whether `text` is neither a VIP nor the listen address of a registry. */
@@ -321,7 +301,7 @@ int command_shared_run(struct command_call *call)
     if (strcmp(action, "reload") == 0)
         return reload_applied_files(call);
     if (strcmp(action, "outdated") == 0)
-        return answer(call, has_outdated_files(replication->world, argument));
+        return answer(call, has_outdated_files(replication->world));
     if (strcmp(action, "filter-pending") == 0)
         return answer(call, filter_link_is_pending(replication->world));
     if (strcmp(action, "filter-failed") == 0)
@@ -341,10 +321,6 @@ int command_shared_run(struct command_call *call)
         return write_client_alarms(call, argument);
     if (strcmp(action, "closed") == 0)
         return answer(call, requires_login(replication->world, argument));
-    if (strcmp(action, "expects-login") == 0)
-        return answer(call, expects_login(replication->world, argument));
-    if (strcmp(action, "protections") == 0)
-        return write_protections(call, argument);
     if (strcmp(action, "shared") == 0)
         return command_call_finish(call, WORLD_COMMAND_DONE, "%s",
                                    describe_peer(replication, argument));

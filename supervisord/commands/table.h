@@ -26,8 +26,7 @@ command_handler command_node_drain, command_node_enter_maintenance, command_node
     command_node_pause, command_node_resume, command_node_enable_probe, command_node_disable_probe;
 command_handler command_registry_run_action, command_registry_clear_failures;
 command_handler command_switch_run;
-command_handler command_bundle_diff, command_bundle_publish, command_bundle_rollback,
-    command_bundle_resume_voting;
+command_handler command_bundle_diff, command_bundle_publish, command_bundle_resume_voting;
 command_handler command_shared_run;
 command_handler command_restart_run_step;
 command_handler command_gc_run, command_gc_images, command_gc_usage, command_gc_verify,

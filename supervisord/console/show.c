@@ -152,7 +152,6 @@ static const struct field_table *const tables_by_topic[SHOW_TOPIC_COUNT] = {
     [SHOW_TOPIC_REGISTRIES] = &registry_field_table,
     [SHOW_TOPIC_GC] = &gc_field_table,
     [SHOW_TOPIC_CONFIG_BUNDLE] = &bundle_field_table,
-    [SHOW_TOPIC_BUNDLE_HISTORY] = &bundle_history_field_table,
     [SHOW_TOPIC_CIRCUIT_BREAKERS] = &breaker_field_table,
     [SHOW_TOPIC_PROCESSES] = &process_field_table,
     [SHOW_TOPIC_STATE_CHANGES] = &state_change_field_table,

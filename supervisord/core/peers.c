@@ -289,7 +289,6 @@ static void build_local_status(const struct core *core, struct peer_status *stat
     add_lb_ports_to_status(core, status);
     port_checks_add_to_status(core, status);
     add_store_disk_to_status(&core->world, status);
-    status->unrecovered_pause = core->world.gc_pause.unrecovered;
     status->gc_removal_name_hash = core->world.gc_removal_name_hash;
     status->replica = replica_watch_get_status(&core->world.replica, now);
     status->supports_extended_grants = true;

@@ -37,8 +37,6 @@
 #include "supervisord/world/storage_mount.h"
 #include "supervisord/world/sync_group.h"
 
-#define PEER_STATUS_WAIT_HEARTBEATS 5
-
 /* Sending the desired state to regha-vrrp and regha-launcher. */
 
 /*
@@ -346,9 +344,7 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
                                 const struct failover_decision *verdict, struct monotime now)
 {
     const char *name = registry->settings.params.name;
-    const bool is_readonly_for_gc = world_gc_is_paused(&core->world.gc_pause, name);
-    const bool readonly =
-        is_readonly_for_gc || should_registry_be_readonly(core, registry, verdict, now);
+    const bool readonly = should_registry_be_readonly(core, registry, verdict, now);
     const struct journal_entry entry = {WORLD_EVENT_REGISTRY, LOG_LEVEL_WARNING, name,
                                         readonly ? "read-write" : "read-only",
                                         readonly ? "read-only" : "read-write"};
@@ -366,12 +362,10 @@ static void apply_readonly_mode(struct core *core, struct world_registry *regist
     if (registry->space.decision.refuses_pushes)
         snprintf(inputs_text, sizeof(inputs_text),
                  "the storage is full or loses writes, or a server is stale");
-    journal_add(&core->world, now, &entry, "restarted: %s",
-                is_readonly_for_gc ? "read-only mode for garbage collection" : inputs_text);
+    journal_add(&core->world, now, &entry, "restarted: %s", inputs_text);
     registry->readonly_switch_pid = registry->status.pid;
     /* Pushes must end at once if the storage cannot keep them. */
-    if (readonly &&
-        (is_readonly_for_gc || verdict->is_readonly || registry->space.decision.refuses_pushes))
+    if (readonly && (verdict->is_readonly || registry->space.decision.refuses_pushes))
         registry->restart_serial++;
     else
         world_plan_registry_restart(registry, now);
@@ -452,40 +446,6 @@ static void supervise_auxiliary_cache(struct core *core, struct world_registry *
                         &(struct failover_decision){.is_readonly = false}, now);
 }
 
-/*
- * Returns until when the registry's start waits for the status of the peers, which may report an
- * unrecovered gc pause. Returns 0 if there is nothing to wait for.
- *
- * A node that is new in an existing cluster has no marker file of such a pause, so it waits without
- * a limit for the first status. The first node of a new cluster must start alone.
- */
-static struct monotime get_peer_status_deadline(const struct world *world,
-                                                const struct world_registry *registry)
-{
-    const struct settings_store *store = &registry->settings.store;
-    bool is_status_missing = false, has_any_status = false;
-    bool cluster_exists = registry->bundle.generation > 0;
-
-    if (!store_kind_get(store->kind)->failed_writes_may_persist || store->has_single_copy)
-        return (struct monotime){0};
-    for (size_t i = 0; i < world->node_count; i++) {
-        const struct world_node *node = world->nodes[i];
-
-        if (node->is_local || node->settings.is_witness)
-            continue;
-        is_status_missing |= node->status_received_at.ns == 0;
-        has_any_status |= node->status_received_at.ns != 0;
-        cluster_exists |= node->is_reachable;
-    }
-    if (!is_status_missing)
-        return (struct monotime){0};
-    if (registry->bundle.lacks_vote_record && cluster_exists && !has_any_status)
-        return MONOTIME_NEVER;
-    return monotime_add(world->processes[WORLD_PROCESS_VRRP].connection_changed_at,
-                        PEER_STATUS_WAIT_HEARTBEATS *
-                            world->settings->cluster.heartbeat_interval_ns);
-}
-
 /* A node that has joined for a move to Garage would answer 404 for every image. */
 static bool awaits_move(const struct world *world, const struct world_registry *registry)
 {
@@ -522,7 +482,7 @@ static struct run_policy_inputs collect_run_policy_inputs(const struct core *cor
             (!registry->is_config_read && !world_has_bad_registry_config(registry)) ||
             registry->filter.is_pending || space_watch_is_pending(&core->world, registry, now),
         .is_bundle_unconfirmed = core->bundles && !registry->bundle.is_startup_bundle_known,
-        .is_peer_status_pending = now.ns < get_peer_status_deadline(&core->world, registry).ns,
+        .lacks_login = registry->settings.is_open && registry->settings.requires_login,
         .is_stopped_by_operator =
             operator_has_stopped_registry(&core->world.overrides, registry->settings.params.name),
         .lacks_filter = registry->filter.failure != NULL,
@@ -614,9 +574,10 @@ static void describe_why_registry_runs_or_stops(const struct core *core,
             text, size_bytes,
             "waiting for a majority of the nodes to confirm the current configuration bundle");
         return;
-    case RUN_REASON_WAITING_FOR_PEERS:
-        strbuf_format_message(text, size_bytes,
-                              "waiting for reghad on another node, to learn of an interrupted gc");
+    case RUN_REASON_WAITING_FOR_LOGIN:
+        strbuf_format_message(
+            text, size_bytes,
+            "config.yml requires no login; add auth, or set require_login = false");
         return;
     case RUN_REASON_DRAINING_CONNECTIONS:
         strbuf_format_message(text, size_bytes,
@@ -640,8 +601,6 @@ static void update_registry_should_run(struct core *core, struct world_registry 
     describe_why_registry_runs_or_stops(core, registry, decision.reason);
     if (decision.reason == RUN_REASON_RECENTLY_ACTIVE)
         schedule_delayed_registry_stop(core, registry->tracked_router->group_leader, now);
-    if (decision.reason == RUN_REASON_WAITING_FOR_PEERS)
-        core_schedule_evaluation(core, get_peer_status_deadline(&core->world, registry));
 }
 
 /*

@@ -241,7 +241,6 @@ void reports_handle_vrrp_message(void *owner, struct channel_message *message, s
         handle_vrrp_transition(core, message->value);
     } else if (message->layout == &vrrp_message_peer) {
         peers_handle_peer_state(core, message->value, now);
-        gc_coordinator_adopt_peer_pause(core, now);
     } else if (message->layout == &vrrp_message_address_conflict) {
         handle_address_conflict(&core->world, message->value, now);
     } else if (message->layout == &vrrp_message_lb_state) {

@@ -243,8 +243,6 @@ static void apply_registry_settings(const struct registry_cache *registry_cache,
             registry_cache_find(registry_cache, settings->registries[i].params.config_path);
 
         registry->settings = settings->registries[i];
-        registry->has_required_login |=
-            entry && entry->has_bundle_info && !entry->bundle_info.is_open;
         registry->is_config_read = entry && entry->has_local_file_info;
         memset(registry->config_error, 0, sizeof(registry->config_error));
         if (entry)

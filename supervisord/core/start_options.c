@@ -67,20 +67,13 @@ static const char *find_restart_purpose(const struct world *world,
         !lb_ports_have_recent_traffic(world, registry, now))
         return registry->bundle.must_disable_redirects ? "to turn redirects to plain HTTP off"
                                                        : "to turn redirects on";
-    /* This process would still cut its transfers after 30 s, so it must have none. */
-    if (is_drain_status_current && settings->params.overrides_drain_timeout &&
-        !drain->overrides_drain_timeout && settings->params.supports_overlapping_restart &&
-        lb_ports_are_known_to_be_idle(world, registry, now))
-        return "so that later restarts let long transfers finish";
     return NULL;
 }
 
 static bool may_need_restart(const struct world_registry *registry)
 {
     return is_cache_option_outdated(registry) || registry->must_stop_using_cache ||
-           is_redirect_option_outdated(registry) || registry->drain_status.lacks_debug_server ||
-           (registry->settings.params.overrides_drain_timeout &&
-            !registry->drain_status.overrides_drain_timeout);
+           is_redirect_option_outdated(registry) || registry->drain_status.lacks_debug_server;
 }
 
 void start_options_restart_if_outdated(struct core *core, struct world_registry *registry,

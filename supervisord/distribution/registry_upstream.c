@@ -2,6 +2,7 @@
 #include "supervisord/distribution/registry_upstream.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/net/proxy.h"
 #include "base/strbuf.h"
@@ -60,6 +61,22 @@ static void extract_route(const char *url, const char *const *environment,
     upstream->proxy_port = get_port(proxy);
 }
 
+static bool has_text(const struct yaml_tree_node *node)
+{
+    return !yaml_tree_is_null(node) && node->text[0] != '\0';
+}
+
+static bool has_login(const struct yaml_tree_node *section, const char *const *environment)
+{
+    const struct yaml_tree_node *helper =
+        yaml_tree_find(yaml_tree_find(section, "exec"), "command");
+
+    if (!has_text(helper))
+        return has_text(yaml_tree_find(section, "username"));
+    return strcmp(basename(helper->text), REGISTRY_UPSTREAM_LOGIN_HELPER) != 0 ||
+           find_variable(environment, REGISTRY_UPSTREAM_LOGIN_VARIABLE "=")[0] != '\0';
+}
+
 struct registry_upstream registry_upstream_extract(const struct yaml_tree_node *section,
                                                    const char *const *environment)
 {
@@ -68,10 +85,11 @@ struct registry_upstream registry_upstream_extract(const struct yaml_tree_node *
     struct registry_upstream upstream = {.origin = ""};
     int64_t ttl_ns;
 
-    if (yaml_tree_is_null(url) || url->text[0] == '\0')
+    if (!has_text(url))
         return upstream;
     extract_route(url->text, environment, &upstream);
     upstream.has_credential_helper = !yaml_tree_is_null(yaml_tree_find(section, "exec"));
+    upstream.has_login = has_login(section, environment);
     upstream.is_expiry_disabled =
         ttl && yaml_value_parse_duration(ttl->text, &ttl_ns) && ttl_ns <= 0;
     return upstream;

@@ -8,7 +8,7 @@
 static const struct registry_version versions[] = {
     {.major = 2,
      .name = "Distribution 2.8",
-     .programs = {REGISTRY_VERSION_2_PROGRAM, "/usr/bin/registry"},
+     .programs = {REGISTRY_VERSION_2_PROGRAM, REGISTRY_VERSION_2_OTHER_PROGRAM},
      .package = "the package " REGISTRY_VERSION_2_PACKAGE},
     {.major = 3,
      .name = "Distribution 3",

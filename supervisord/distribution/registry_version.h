@@ -2,15 +2,16 @@
 /*
  * registry_version - the major versions of Distribution that a cluster can run, and their programs.
  *
- * Pure: no I/O, clock or global state. A cluster's version is that of `registries.command`. The
- * default of that key is never regha's own build, so no installation changes a cluster's version.
+ * Pure: no I/O, clock or global state. A cluster's version is that of `registries.command`. Setup
+ * always writes that key, so that no installation changes the version.
  */
 #ifndef SUPERVISORD_DISTRIBUTION_REGISTRY_VERSION_H
 #define SUPERVISORD_DISTRIBUTION_REGISTRY_VERSION_H
 
-#define REGISTRY_VERSION_2_PACKAGE "docker-registry"
-#define REGISTRY_VERSION_2_PROGRAM "/usr/bin/docker-registry" /* Of that package. */
-#define REGISTRY_VERSION_3_PROGRAM "/usr/lib/regha/registry"
+#define REGISTRY_VERSION_2_PACKAGE       "docker-registry"
+#define REGISTRY_VERSION_2_PROGRAM       "/usr/bin/docker-registry" /* Of that package. */
+#define REGISTRY_VERSION_2_OTHER_PROGRAM "/usr/bin/registry"
+#define REGISTRY_VERSION_3_PROGRAM       "/usr/lib/regha/registry"
 
 struct registry_version {
     int major;
@@ -19,7 +20,7 @@ struct registry_version {
     const char *package;     /* Completes the sentence "install ...". */
 };
 
-/* `major` is 2 or 3. The programs of version 2 are the defaults of `registries.command`. */
+/* `major` is 2 or 3. */
 const struct registry_version *registry_version_get(int major);
 
 /* Returns the version that is usually installed as `program`, or NULL. */

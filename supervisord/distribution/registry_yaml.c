@@ -773,21 +773,6 @@ static int parse_and_extract_config(const struct registry_config_source *source,
     return finish_extraction(extractors, err);
 }
 
-/* Only its comment distinguishes the line of an earlier setup from a deliberate 30s. */
-static bool has_former_default_drain_timeout(const struct registry_config_source *source,
-                                             const struct registry_config_info *info)
-{
-    static const char *const lines[] = {
-        "draintimeout: 30s # time to finish requests in flight when the registry stops",
-        "draintimeout: 30s # what has begun is finished when the address moves",
-    };
-
-    for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
-        if (memmem(source->yaml, source->yaml_bytes, lines[i], strlen(lines[i])))
-            return info->drain_timeout_ns == 30 * NS_PER_S;
-    return false;
-}
-
 /*
  * Whether a line has a key that only a login uses. This searches the text, because the key may be
  * in a second document, or in a section that a duplicate key replaces.
@@ -828,7 +813,6 @@ int registry_yaml_parse_with_environment(const struct registry_config_source *so
     if (extractors && r == 0) {
         struct registry_config_info *info = &extractors->info;
 
-        info->has_former_default_drain_timeout = has_former_default_drain_timeout(source, info);
         /* The "silly" backend accepts any Authorization header. */
         info->is_open =
             (info->auth_backend[0] == '\0' || strcmp(info->auth_backend, "silly") == 0) &&

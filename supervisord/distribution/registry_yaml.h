@@ -83,10 +83,8 @@ struct registry_config_info {
     struct registry_upstream upstream;
     bool is_pull_through_cache; /* proxy.remoteurl is set: the registry is a pull-through cache. */
     int64_t drain_timeout_ns;   /* http.draintimeout; 0 if not set. */
-    /* http.draintimeout is the 30s that setup used to write, so nobody chose it. */
-    bool has_former_default_drain_timeout;
-    char auth_backend[16];   /* Authentication backend: "", "htpasswd", "token" or "silly". */
-    char storage_driver[16]; /* Storage driver, such as "s3" or "filesystem". */
+    char auth_backend[16];      /* Authentication backend: "", "htpasswd", "token" or "silly". */
+    char storage_driver[16];    /* Storage driver, such as "s3" or "filesystem". */
     char s3_url[REGISTRY_PATH_BYTES]; /* s3.regionendpoint as a URL; "" for AWS itself. */
     bool s3_tls_verify;               /* The inverse of s3.skipverify. */
     /* The registry reaches the S3 endpoint through HTTP_PROXY or HTTPS_PROXY. */

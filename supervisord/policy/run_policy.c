@@ -31,8 +31,8 @@ static enum registry_run_reason find_deferral_reason(const struct run_policy_inp
                                            : RUN_REASON_FOLLOWS_VRRP_STATE;
     if (inputs->is_bundle_unconfirmed && !is_up)
         return RUN_REASON_WAITING_FOR_BUNDLE;
-    return inputs->is_peer_status_pending && !is_up ? RUN_REASON_WAITING_FOR_PEERS
-                                                    : RUN_REASON_FOLLOWS_VRRP_STATE;
+    return inputs->lacks_login && !is_up ? RUN_REASON_WAITING_FOR_LOGIN
+                                         : RUN_REASON_FOLLOWS_VRRP_STATE;
 }
 
 struct registry_run_decision run_policy_evaluate(const struct run_policy_inputs *inputs)

@@ -44,9 +44,7 @@ struct run_policy_inputs {
     bool is_config_pending; /* The registry's configuration is still being read. */
     /* The nodes have not yet agreed on the registry's configuration bundle. */
     bool is_bundle_unconfirmed;
-    /* A peer might still report that pushes must wait for the recovery of an interrupted gc. */
-    bool is_peer_status_pending;
-    /* Garbage collection currently requires all registries to be stopped. */
+    bool lacks_login; /* The registry would be open, although regha.conf requires a login. */
     bool is_stopped_by_operator; /* An operator stopped the registry on this node. */
     /* A handover requires the registry to finish its requests and stop before the VIPs move. */
     bool must_stop_for_handover;
@@ -71,7 +69,7 @@ enum registry_run_reason {
      * No start until a majority of the nodes has confirmed which configuration bundle is current.
      */
     RUN_REASON_WAITING_FOR_BUNDLE,
-    RUN_REASON_WAITING_FOR_PEERS, /* No start until the peers' first heartbeats are due. */
+    RUN_REASON_WAITING_FOR_LOGIN, /* No start until the configuration has its required login. */
     /* Keeps running until its load-balanced connections have finished. */
     RUN_REASON_DRAINING_CONNECTIONS,
     /* This node has just stopped being Active. The registry stays as it is for a grace period. */

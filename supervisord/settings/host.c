@@ -441,20 +441,6 @@ int host_read_settings(const char *path, FILE *errors, FILE *warnings,
     return r;
 }
 
-bool host_read_takeover_node(const char *path, char ret_node[SETTINGS_NAME_BYTES])
-{
-    const bool has_node = file_read_start(path, ret_node, SETTINGS_NAME_BYTES) > 0;
-
-    ret_node[has_node ? strcspn(ret_node, "\r\n") : 0] = '\0';
-    return has_node;
-}
-
-static void read_takeover_node(void *owner, struct settings_registry *registry)
-{
-    (void)owner;
-    (void)host_read_takeover_node(CLUSTER_STATE_TAKEOVER_PATH, registry->takeover_node);
-}
-
 struct settings_host_ops host_get_callbacks(struct host *host)
 {
     return (struct settings_host_ops){.owner = host,
@@ -469,7 +455,6 @@ struct settings_host_ops host_get_callbacks(struct host *host)
                                       .check_credential_file = check_credential_file,
                                       .check_file_readable = check_file_readable,
                                       .read_password = read_password,
-                                      .read_takeover_node = read_takeover_node,
                                       .check_non_root_user = check_non_root_user_exists,
                                       .check_executable = check_executable,
                                       .can_user_execute = can_user_execute,

@@ -57,9 +57,6 @@ void *host_get_user_data(const struct host *host);
  */
 int host_read_cluster_key(const char *path, uint8_t key[HOST_CLUSTER_KEY_BYTES]);
 
-/* Reads the marker of a takeover. Returns false and "" if there is none. */
-bool host_read_takeover_node(const char *path, char ret_node[SETTINGS_NAME_BYTES]);
-
 /* Like settings_read() for this host, but does not read the registries' files. */
 int host_read_settings(const char *path, FILE *errors, FILE *warnings,
                        struct settings **ret_settings);

@@ -324,8 +324,8 @@ static const struct config_key gc_config_keys[] = {
      CONFIG_KEY_HELP(
          "how long garbage collection keeps a new blob, whose push may still be in progress")},
     {"keep_deleted", CONFIG_KEY_DURATION(settings_gc, keep_deleted_ns),
-     CONFIG_KEY_RANGE(0, YEAR_NS),
-     CONFIG_KEY_DEFAULT_DESCRIPTION("0s, which frees the data at once"), CONFIG_KEY_OMIT_IF_UNSET,
+     CONFIG_KEY_RANGE(0, YEAR_NS), CONFIG_KEY_DEFAULT_DESCRIPTION("72h, and 0s for a cache"),
+     CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP(
          "how long the data of a removed image stays, so that reghactl undelete can restore it")},
     {"rate", CONFIG_KEY_INT(settings_gc, max_requests_per_s), CONFIG_KEY_RANGE(0, 100000),
@@ -434,7 +434,7 @@ static const struct config_key registry_config_keys[] = {
                                params.argv_bytes),
      CONFIG_KEY_LIST_LENGTH(1, COMMAND_ARGUMENTS_MAX), CONFIG_KEY_RANGE(1, REGISTRY_PATH_BYTES - 1),
      CONFIG_KEY_DEFAULT_DESCRIPTION(
-         "/usr/bin/docker-registry (or /usr/bin/registry) serve {bundle}/registry.yml"),
+         "/usr/lib/regha/registry (or /usr/bin/docker-registry, or /usr/bin/registry) serve {bundle}/registry.yml"),
      CONFIG_KEY_HELP("the absolute path and the arguments of the program that runs the registry")},
     {"files",
      CONFIG_KEY_PACKED_STRINGS(CONFIG_KEY_KIND_PATH, settings_registry, params.files,
@@ -529,8 +529,8 @@ static const struct config_key registry_config_keys[] = {
      CONFIG_KEY_OMIT_IF_UNSET,
      CONFIG_KEY_HELP("the size in MiB above which a pull-through cache removes images")},
     {"require_login", CONFIG_KEY_BOOL(settings_registry, requires_login), CONFIG_KEY_OMIT_IF_UNSET,
-     CONFIG_KEY_DEFAULT_DESCRIPTION("unset"),
-     CONFIG_KEY_HELP("whether regha refuses a configuration that turns off the registry's login")},
+     CONFIG_KEY_DEFAULT_DESCRIPTION("true, except for a cache without an upstream login"),
+     CONFIG_KEY_HELP("whether regha refuses a configuration without a login")},
     {"publish", CONFIG_KEY_ENUM(settings_registry, publish_mode),
      CONFIG_KEY_CHOICES(publish_mode_names), CONFIG_KEY_DEFAULT("when-all-agree"),
      CONFIG_KEY_HELP(

@@ -17,6 +17,7 @@
 #define WANTED_FORMAT     WANTED_DIR "/%08" PRIx32
 #define WANTED_PATH_BYTES sizeof(WANTED_DIR "/12345678")
 #define FORCED_PATH       "/run/regha/proxy/rules-forced"
+#define MANDATORY_PATH    "/run/regha/proxy/mandatory"
 #define UPDATE_DUE_PATH   "/run/regha/proxy/update-due" /* See regha-proxy-update.path. */
 #define OVERDUE_PATH      "/run/regha/reghad/rules-overdue"
 #define UNIT_RUNTIME_DIR  "/run/regha-proxy"
@@ -101,4 +102,17 @@ void proxy_gate_set_filtered(bool is_filtered)
 bool proxy_gate_is_proxy_started(void)
 {
     return access(UNIT_RUNTIME_DIR, F_OK) == 0;
+}
+
+int proxy_gate_set_mandatory(bool is_mandatory, struct err *err)
+{
+    if (is_mandatory)
+        return file_save_text(MANDATORY_PATH, "", 0644, FILE_SAVE_MAKE_PARENTS, err);
+    (void)unlink(MANDATORY_PATH);
+    return 0;
+}
+
+bool proxy_gate_is_mandatory(void)
+{
+    return access(MANDATORY_PATH, F_OK) == 0;
 }

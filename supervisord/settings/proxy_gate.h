@@ -36,4 +36,8 @@ bool proxy_gate_update(uint32_t loaded_hash);
 void proxy_gate_set_filtered(bool is_filtered);
 bool proxy_gate_is_proxy_started(void); /* Already true before nginx opens its port. */
 
+/* Root records that nginx's rules may refuse clients. reghad then lets no client bypass nginx. */
+int proxy_gate_set_mandatory(bool is_mandatory, struct err *err);
+bool proxy_gate_is_mandatory(void);
+
 #endif

@@ -270,7 +270,8 @@ int registry_cache_check_login(const struct registry_cache *cache,
     explicit_bzero(&parsed.storage, sizeof(parsed.storage));
     const struct registry_config_info *info = bytes ? &parsed.info : &entry->local_file_info;
     if (info->is_open && registry->requires_login)
-        return err_set(err, EPERM, "require_login is true, but %s requires no login", path);
+        return err_set(err, EPERM, "%s requires no login; add auth, or set require_login = false",
+                       path);
     if (info->has_ignored_login && entry->has_bundle_info && !entry->bundle_info.is_open)
         return err_set(err, EPERM, "%s " REGISTRY_YAML_IGNORED_LOGIN_TEXT, path);
     return 0;

@@ -14,7 +14,7 @@ struct world_filter {
     bool is_flushable;   /* A reload of the firewall interrupts the rules. */
     struct monotime unconfirmed_since;
     char bundle_digest[DIGEST_TEXT_BYTES];
-    struct net_filter_listener bundle_listeners[3]; /* Registry, debug server and issuer. */
+    struct net_filter_listener bundle_listener, bundle_debug_listener, bundle_issuer_listener;
 };
 
 #endif

@@ -5,11 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-bool world_gc_is_paused(const struct world_gc_pause *gc_pause, const char *registry)
-{
-    return gc_pause->is_in_effect && strcmp(gc_pause->registry_name, registry) == 0;
-}
-
 void world_gc_record_outcome(struct world_gc *gc, enum gc_outcome outcome, int64_t wall_ns)
 {
     if (outcome == GC_OUTCOME_ABANDONED)

@@ -67,22 +67,6 @@ struct world_cache {
     } upstream;
 };
 
-/*
- * A pause that a collector of an older release left behind, in which the registry is read-only. The
- * registry is identified by name, so that the pause survives a reload that removes and re-adds it.
- */
-struct world_gc_pause {
-    bool is_in_effect;
-    char registry_name[REGISTRY_NAME_BYTES];
-    struct monotime expires_at;
-    /* The pause that has expired and awaits its recovery (gc/recovery.h); 0 if none. */
-    uint64_t interrupted_pause_id;
-    struct peer_status_gc_pause unrecovered; /* Sent in heartbeats, for nodes that missed it. */
-    char recovery_error[ERR_TEXT_BYTES];     /* Why the last recovery failed; empty if none has. */
-};
-
-bool world_gc_is_paused(const struct world_gc_pause *gc_pause, const char *registry);
-
 /* Records the end of a job on any node. */
 void world_gc_record_outcome(struct world_gc *gc, enum gc_outcome outcome, int64_t wall_ns);
 

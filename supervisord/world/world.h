@@ -174,7 +174,6 @@ struct world_registry {
      * configuration from the local files.
      */
     bool has_config_drift;
-    bool has_required_login;     /* The registry was not open at some time since reghad started. */
     char drift_description[128]; /* Description of the configuration difference. */
     struct world_bundle bundle;
     struct world_space space;
@@ -294,7 +293,6 @@ struct world {
     struct probe_set *probes;
     struct breaker_view breakers;
     struct world_own_server own_server;
-    struct world_gc_pause gc_pause;
     uint32_t gc_removal_name_hash; /* See struct peer_status. */
     uint64_t probe_health_change_count;
     size_t unmatched_interface_count;

@@ -33,9 +33,9 @@ REGISTRY_UNIT = "regha-registry@*.service"
 CONFIG = f"""nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }},
           {{ name = "n2"; address = "10.77.0.12"; }} );
 virtual_routers = ( {{ vrid = 51; addresses = ( "{VIP}" ); advert_interval = "500ms"; }} );
-registries = ( {{ config = "/etc/regha/registry.yml"; }} );
+registries = ( {{ config = "/etc/regha/registry.yml"; require_login = false; }} );
 """
-SELECTED_CONFIG = CONFIG.replace("config = ", distribution.SELECTED.command_key + "config = ")  # CONFIG runs 2.8
+SELECTED_CONFIG = CONFIG.replace("config = ", distribution.SELECTED.required_keys + "config = ")  # CONFIG runs 2.8
 REGISTRY = """version: 0.1
 log: { accesslog: { disabled: true } }
 storage: { filesystem: { rootdirectory: /var/lib/docker-registry } }

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/net/s3_response.h"
+#include "supervisord/tools/admin/migration/gc_pause.h"
 #include "supervisord/tools/gc/inventory/cache.h"
 #include "supervisord/tools/gc/mark.h"
-#include "supervisord/tools/gc/recovery.h"
 #include "supervisord/tools/gc/retention.h"
 #include "supervisord/tools/gc/retention/keep_file.h"
 #include "supervisord/tools/gc/untagged.h"
@@ -73,7 +73,7 @@ static void check_intent(const char *record)
 {
     struct store store = {.err = &(struct err){""}};
 
-    (void)gc_recovery_queue_deletions(&store, record);
+    (void)admin_migration_gc_pause_queue_deletions(&store, record);
     while (store.queue) {
         assert(!strstr(store.queue->key, "/../"));
         free(store_dequeue(&store));

@@ -129,13 +129,13 @@ class Registry:
         self.version = version or selected_version()
         self.path = PROGRAMS[self.version]
         self.process = os.path.basename(self.path)
-        self.command_key = f'command = ( "{self.path}", "serve", "{{bundle}}/registry.yml" ); ' if self.version == 3 else ""
+        self.required_keys = f'require_login = false; command = ( "{self.path}", "serve", "{{bundle}}/registry.yml" ); '
 
     @property
     def keys(self):
         """What regha.conf says of it beyond its configuration file; REGHA_LAB_MODE=active-active runs it everywhere."""
         name = os.environ.get("REGHA_LAB_MODE", self.default_mode)
-        return (f'mode = "{name}"; ' if name else "") + self.command_key
+        return (f'mode = "{name}"; ' if name else "") + self.required_keys
 
     def mounts(self):
         """Those that give a Machine the program at `path`, where the host has no mount point."""

@@ -74,8 +74,6 @@ static void set_desired_state_field(struct registry_desired_state *desired_state
         params->drain_timeout_ns = number * NS_PER_MS;
     else if (strcmp(key, "stall_ms") == 0)
         params->stall_timeout_ns = number * NS_PER_MS;
-    else if (strcmp(key, "override_drain") == 0)
-        params->overrides_drain_timeout = number != 0;
     else if (strcmp(key, "budget") == 0)
         params->restart_policy.max_restarts = (uint32_t)number;
     else if (strcmp(key, "window_ms") == 0)

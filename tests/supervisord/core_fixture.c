@@ -92,15 +92,15 @@ int __wrap_launcher_request_config_reread(struct core *core, struct world_regist
     return 0;
 }
 
-int __wrap_bundle_publish_begin(struct world_registry *registry, uint64_t generation,
-                                enum bundle_publish_cause cause, uid_t uid, struct err *err)
+int __wrap_bundle_publish_begin(struct world_registry *registry, enum bundle_publish_cause cause,
+                                uid_t uid, struct err *err)
 {
     (void)cause;
     (void)uid;
     if (core_fixture.published++ > 0)
         return err_set(err, EALREADY, "generation 7 is current, and the same");
-    registry->bundle.publish_attempt = (struct world_bundle_publish_attempt){
-        .is_running = true, .generation = generation > 0 ? generation : 7};
+    registry->bundle.publish_attempt =
+        (struct world_bundle_publish_attempt){.is_running = true, .generation = 7};
     return 0;
 }
 

@@ -39,7 +39,7 @@
 
 /* The rules of allowed_networks. */
 
-#define NET_FILTER_REGISTRIES_MAX 16
+#define NET_FILTER_REGISTRIES_MAX 17  /* One more for the ports behind the node proxy. */
 #define NET_FILTER_SOURCES_MAX    170 /* As many as fit into a message. */
 #define NET_FILTER_VIPS_MAX       20
 #define NET_FILTER_LISTENERS_MAX  24

@@ -12,7 +12,6 @@
 
 const struct cli_state_rules cli_state_any = {{
     [CLI_STATE_ADOPTION] = ALLOWED,
-    [CLI_STATE_TAKEOVER] = ALLOWED,
     [CLI_STATE_MOVE] = ALLOWED,
     [CLI_STATE_REBUILD] = ALLOWED,
     [CLI_STATE_DRILL] = ALLOWED,
@@ -22,7 +21,6 @@ const struct cli_state_rules cli_state_any = {{
 /* At a second site, the command copies from the backup. */
 const struct cli_state_rules cli_state_for_backup = {{
     [CLI_STATE_ADOPTION] = ALLOWED,
-    [CLI_STATE_TAKEOVER] = ALLOWED,
     [CLI_STATE_MOVE] = ALLOWED,
     [CLI_STATE_REBUILD] = REBUILD_UNFINISHED,
     [CLI_STATE_DRILL] = DRILL_ONLY_READS,
@@ -31,7 +29,6 @@ const struct cli_state_rules cli_state_for_backup = {{
 
 const struct cli_state_rules cli_state_for_backup_init = {{
     [CLI_STATE_ADOPTION] = ALLOWED,
-    [CLI_STATE_TAKEOVER] = ALLOWED,
     [CLI_STATE_MOVE] = ALLOWED,
     [CLI_STATE_REBUILD] = ALLOWED,
     [CLI_STATE_DRILL] = DRILL_ONLY_READS,
@@ -40,7 +37,6 @@ const struct cli_state_rules cli_state_for_backup_init = {{
 
 const struct cli_state_rules cli_state_for_backup_check = {{
     [CLI_STATE_ADOPTION] = ALLOWED,
-    [CLI_STATE_TAKEOVER] = ALLOWED,
     [CLI_STATE_MOVE] = ALLOWED,
     [CLI_STATE_REBUILD] = ALLOWED,
     [CLI_STATE_DRILL] = ALLOWED,
@@ -49,7 +45,6 @@ const struct cli_state_rules cli_state_for_backup_check = {{
 
 const struct cli_state_rules cli_state_for_backup_prune = {{
     [CLI_STATE_ADOPTION] = ALLOWED,
-    [CLI_STATE_TAKEOVER] = ALLOWED,
     [CLI_STATE_MOVE] = ALLOWED,
     [CLI_STATE_REBUILD] = REBUILD_UNFINISHED,
     [CLI_STATE_DRILL] = DRILL_ONLY_READS,
@@ -59,7 +54,6 @@ const struct cli_state_rules cli_state_for_backup_prune = {{
 /* The end of an adoption or a move would let the second site accept pushes, and then delete them. */
 const struct cli_state_rules cli_state_for_follow = {{
     [CLI_STATE_ADOPTION] = ADOPTION_UNFINISHED,
-    [CLI_STATE_TAKEOVER] = ALLOWED,
     [CLI_STATE_MOVE] = MOVE_UNFINISHED,
     [CLI_STATE_REBUILD] = ALLOWED,
     [CLI_STATE_DRILL] = DRILL_ONLY_READS,
@@ -68,7 +62,6 @@ const struct cli_state_rules cli_state_for_follow = {{
 
 const struct cli_state_rules cli_state_for_demote = {{
     [CLI_STATE_ADOPTION] = ADOPTION_UNFINISHED,
-    [CLI_STATE_TAKEOVER] = ALLOWED,
     [CLI_STATE_MOVE] = MOVE_UNFINISHED,
     [CLI_STATE_REBUILD] = REBUILD_UNFINISHED,
     [CLI_STATE_DRILL] = DRILL_ONLY_READS,
@@ -77,7 +70,6 @@ const struct cli_state_rules cli_state_for_demote = {{
 
 const struct cli_state_rules cli_state_for_promote = {{
     [CLI_STATE_ADOPTION] = ALLOWED,
-    [CLI_STATE_TAKEOVER] = ALLOWED,
     [CLI_STATE_MOVE] = ALLOWED,
     [CLI_STATE_REBUILD] = ALLOWED,
     [CLI_STATE_DRILL] = DRILL_ONLY_READS,
@@ -87,7 +79,6 @@ const struct cli_state_rules cli_state_for_promote = {{
 const struct cli_state_rules cli_state_for_restore = {{
     [CLI_STATE_ADOPTION] =
         "the adoption would delete these images again; first finish reghactl adopt",
-    [CLI_STATE_TAKEOVER] = ALLOWED,
     [CLI_STATE_MOVE] = ALLOWED,
     [CLI_STATE_REBUILD] = ALLOWED,
     [CLI_STATE_DRILL] = ALLOWED,
@@ -97,7 +88,6 @@ const struct cli_state_rules cli_state_for_restore = {{
 
 const struct cli_state_rules cli_state_for_move = {{
     [CLI_STATE_ADOPTION] = ADOPTION_UNFINISHED,
-    [CLI_STATE_TAKEOVER] = ALLOWED,
     [CLI_STATE_MOVE] = ALLOWED,
     [CLI_STATE_REBUILD] = ALLOWED,
     [CLI_STATE_DRILL] = ALLOWED,
@@ -108,7 +98,6 @@ const struct cli_state_rules cli_state_for_move = {{
 /* A cache takes the registry's storage and certificate, which these operations replace. */
 const struct cli_state_rules cli_state_for_cache_add = {{
     [CLI_STATE_ADOPTION] = ADOPTION_UNFINISHED,
-    [CLI_STATE_TAKEOVER] = "reghactl setup --adopt is not finished",
     [CLI_STATE_MOVE] = "reghactl store move is not finished",
     [CLI_STATE_REBUILD] = ALLOWED,
     [CLI_STATE_DRILL] = ALLOWED,
@@ -118,7 +107,6 @@ const struct cli_state_rules cli_state_for_cache_add = {{
 /* After a rebuild, the former cluster may still use the store, with newer retention rules. */
 const struct cli_state_rules cli_state_for_scheduled_gc = {{
     [CLI_STATE_ADOPTION] = "reghactl adopt is not finished",
-    [CLI_STATE_TAKEOVER] = ALLOWED,
     [CLI_STATE_MOVE] = ALLOWED,
     [CLI_STATE_REBUILD] = "the rebuild is not finished; reghactl backup init ends it",
     [CLI_STATE_DRILL] = DRILL_ONLY_READS,
@@ -128,9 +116,9 @@ const struct cli_state_rules cli_state_for_scheduled_gc = {{
 const char *cli_state_get_name(enum cli_state state)
 {
     static const char *const names[CLI_STATE_COUNT] = {
-        [CLI_STATE_ADOPTION] = "adoption", [CLI_STATE_TAKEOVER] = "takeover",
-        [CLI_STATE_MOVE] = "move",         [CLI_STATE_REBUILD] = "rebuild",
-        [CLI_STATE_DRILL] = "drill",       [CLI_STATE_SECOND_SITE] = "second site",
+        [CLI_STATE_ADOPTION] = "adoption",       [CLI_STATE_MOVE] = "move",
+        [CLI_STATE_REBUILD] = "rebuild",         [CLI_STATE_DRILL] = "drill",
+        [CLI_STATE_SECOND_SITE] = "second site",
     };
 
     return names[state];

@@ -10,7 +10,6 @@
 /* Several can apply at once, so a set has one bit for each. Normal operation is the empty set. */
 enum cli_state {
     CLI_STATE_ADOPTION,
-    CLI_STATE_TAKEOVER,
     CLI_STATE_MOVE,
     CLI_STATE_REBUILD,
     CLI_STATE_DRILL,

@@ -102,20 +102,24 @@ const struct cli_command cli_table_entries[] = {
      .summary = "set up a cluster, or change its settings",
      .details =
         "Setup prompts for missing values, lists the changes, and makes them after\n"
-        "confirmation. An interactive first setup offers what --recommended selects;\n"
-        "--yes alone selects none of it. The secret key may also be in\n"
+        "confirmation. --yes takes the proposed answers. A new cluster gets TLS, a\n"
+        "login with roles and the shared configuration. The secret key may also be in\n"
         "$REGHA_SECRET_KEY, which is less safe.",
      .example = "setup --vip 10.0.0.100 --nodes 10.0.0.11,10.0.0.12,10.0.0.13",
      .groups = {&cli_groups_cluster, &cli_groups_clients, &cli_groups_storage, &cli_groups_node},
      .options = CLI_OPTIONS(
         {"--recommended",
-         .help = "turn on TLS, a login, roles, the shared configuration and undo"},
+         .help = "add TLS, a login, roles and the shared configuration to an existing cluster"},
+        {"--open", .excludes = "--login|--node-proxy",
+         .help = "add no login, so that anyone can pull, push and delete"},
+        {"--no-tls", .excludes = "--tls|--dns-name|--public-name|--certificate|--node-proxy",
+         .help = "add no TLS, so that passwords and images travel in plain text"},
+        {"--no-roles", .excludes = "--node-proxy",
+         .help = "add no roles, so that every user is an admin"},
         {"--shared-config", .help = "share the configuration, so that any node can change it"},
         {"--tls", .help = "serve TLS with a certificate from the cluster's own CA"},
         {"--dns-name", "NAME", .repetition = CLI_EACH_APPLIES,
          .help = "add NAME to the certificate; may be repeated"},
-        {"--constrain-ca",
-         .help = "limit a new CA to the registry's names and addresses, as --public-name does"},
         {"--login", "USER", .help = "require a login, and add USER with a generated password"},
         {"--node-proxy", .help = "serve clients on port 443, with nginx on every node"},
         {"--prepare", .help = "only meet this node's requirements, and change no setting"},
@@ -128,7 +132,6 @@ const struct cli_command cli_table_entries[] = {
         {"--drill", .help = "only test BACKUP on this machine, with its own --vip and --directory"},
         {"--recover-store", .excludes = "*",
          .help = "rebuild the created Garage from this node's copy, the only one left"},
-        {"--adopt", .help = "take over docker-registry in place; see also reghactl adopt"},
         {"--move", .help = "the same as reghactl store move"},
         {"--join", "FILE", CLI_PATH, .help = "the same as reghactl join"},
         {"--keep-join-file", .help = "do not remove the join file after the join"})},
@@ -136,8 +139,7 @@ const struct cli_command cli_table_entries[] = {
      .summary = "make this machine a node of a cluster",
      .details =
         "The command reads the join line that `reghactl setup` or `reghactl node add`\n"
-        "printed from standard input. A cluster without a shared configuration has a\n"
-        "join FILE instead.",
+        "printed from standard input. FILE is a join file of an earlier release.",
      .example = "join --open-firewall",
      .arguments = {{"FILE", CLI_PATH, .is_optional = true}},
      .groups = {&cli_groups_node},
@@ -464,7 +466,7 @@ const struct cli_command cli_table_entries[] = {
      .summary = "replace regha's CA in two steps",
      .options = CLI_OPTIONS(
         {"--permit", "NAME", .repetition = CLI_EACH_APPLIES,
-         .help = "constrain the next CA, and let it also sign for NAME; may be repeated"},
+         .help = "let the next CA also sign for NAME; may be repeated"},
         {"--finish", .excludes = "--permit",
          .help = "issue the certificates from the next CA, and delete the old CA"},
         {"--force", .help = "replace an existing next CA"})},
@@ -627,12 +629,6 @@ const struct cli_command cli_table_entries[] = {
     {"bundle retry", CLI_REGHAD, &cli_state_any,
      .summary = "publish this node's registry configuration, always with automatic rollback",
      .arguments = {OPTIONAL_REGISTRY}},
-    {"bundle history", CLI_REGHAD, &cli_state_any, .is_read_only = true,
-     .summary = "list the configuration generations available for rollback"},
-    {"bundle rollback", CLI_REGHAD, &cli_state_any,
-     .summary = "return all nodes to an earlier registry configuration",
-     .example = "bundle rollback 4",
-     .arguments = {OPTIONAL_REGISTRY, {"GENERATION", .type = CLI_TEXT}}},
     {"bundle forget", CLI_REGHAD, &cli_state_any,
      .summary = "let a new or wiped node vote on bundles while another node is unreachable",
      .arguments = {OPTIONAL_REGISTRY}},
@@ -675,6 +671,8 @@ const struct cli_command cli_table_entries[] = {
      .summary = "list the programs that run replaced code for reghad"},
     {"prepare", CLI_SERVICE, &cli_state_any,
      .summary = "select the regha.conf with which reghad starts"},
+    {"finish-gc", CLI_SERVICE, &cli_state_any,
+     .summary = "complete the deletions that a collector of early 0.2.0 has left"},
     {"monitor", CLI_SERVICE, &cli_state_any,
      .summary = "watch Garage's disks and copies"},
     {"proxy", CLI_SERVICE, &cli_state_any,

@@ -21,6 +21,8 @@
 #define PROCESS_REMOVAL_PATH PROCESS_STATE_DIR "/removed"
 /* Setup creates it on the first node of a new cluster, and reghad removes it when all have joined. */
 #define PROCESS_DRAFT_PATH PROCESS_STATE_DIR "/draft"
+/* See tools/admin/migration/gc_pause.h. */
+#define PROCESS_GC_PAUSE_PATH PROCESS_STATE_DIR "/gc-closed"
 /* Root's record of the shared configuration. A node has opted in if this directory exists. */
 #define PROCESS_SHARED_CONFIG_DIR "/etc/regha/shared"
 /* A second cluster key that is accepted while `reghactl key rotate` runs. */

@@ -14,8 +14,7 @@ extern const struct field_table node_info_field_table, version_field_table, envi
 extern const struct field_table cluster_field_table, node_field_table, process_field_table;
 extern const struct field_table router_field_table, address_field_table, self_fencing_field_table,
     timer_field_table;
-extern const struct field_table probe_field_table, registry_field_table, bundle_field_table,
-    bundle_history_field_table;
+extern const struct field_table probe_field_table, registry_field_table, bundle_field_table;
 extern const struct field_table breaker_field_table, disk_field_table, gc_field_table,
     lb_port_field_table, health_issue_field_table;
 extern const struct field_table access_field_table;

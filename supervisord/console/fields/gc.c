@@ -7,13 +7,6 @@
         .valid_if = FIELD_IF_MEMBER_NONZERO(world_registry, gc.report.phase)
 
 FIELD_DEFINE_ENUM_NAME_FN(get_gc_phase_name, gc_message_phase_name, gc_phase)
-FIELD_DEFINE_NUMBER_GETTER(is_registry_paused_for_gc, world_registry,
-                           world_gc_is_paused(&ctx->world->gc_pause, object->settings.params.name))
-FIELD_DEFINE_NUMBER_GETTER(get_remaining_gc_pause_ns, world_registry,
-                           is_registry_paused_for_gc(ctx) &&
-                                   ctx->world->gc_pause.interrupted_pause_id == 0
-                               ? monotime_since(ctx->now, ctx->world->gc_pause.expires_at)
-                               : FIELD_NO_VALUE)
 FIELD_DEFINE_NUMBER_GETTER(is_gc_postponed, world_registry,
                            object->gc.postponement_reason[0] != '\0')
 FIELD_DEFINE_NUMBER_GETTER(is_removal_unfinished, world_registry, object->gc.interrupted_at.ns != 0)
@@ -75,17 +68,11 @@ static const struct field gc_fields[] = {
      .help = "Whether garbage collection is running on this node."},
     {"dry_run", NULL, GC_FIELD(FLAG, dry_run),
      .help = "Whether the latest collection is a dry run."},
-    {"closed", "PAUSED", FIELD_FROM_GETTER(FLAG, is_registry_paused_for_gc),
-     FIELD_GAUGE_METRIC("regha_gc_closed"),
-     .help =
-         "Whether this node's registry is read-only because a garbage collection of regha up to early 0.2.0 was interrupted."},
     {"unfinished", NULL, FIELD_FROM_GETTER(FLAG, is_removal_unfinished),
      FIELD_GAUGE_METRIC("regha_gc_unfinished"),
      .help = "Whether an interrupted garbage collection on any node has yet to be finished."},
     {"resume_error", NULL, GC_FIELD(OPTIONAL_STRING, resume_error),
      .help = "Why this node's last attempt to finish an interrupted collection failed."},
-    {"opens_in_seconds", "RESUMES IN", FIELD_FROM_GETTER(DURATION, get_remaining_gc_pause_ns),
-     .help = "Time until the garbage collection pause on this node expires."},
     {"stored_blobs", NULL, LAST_GC_RUN_FIELD(NUMBER, stored.blobs),
      .help = "Blobs that the latest collection found."},
     {"stored_bytes", NULL, LAST_GC_RUN_FIELD(NUMBER, stored.bytes),
@@ -108,11 +95,6 @@ static const struct field gc_fields[] = {
      .help = "Untagged manifests that were kept."},
     {"requests", NULL, LAST_GC_RUN_FIELD(NUMBER, request_count),
      .help = "Requests that the latest garbage collection sent to the storage."},
-    {"closes", NULL, LAST_GC_RUN_FIELD(NUMBER, pause_count),
-     .help = "Always 0, because garbage collection pauses no registry."},
-    {"longest_close_seconds", NULL, LAST_GC_RUN_FIELD(DURATION, longest_pause_ns),
-     FIELD_GAUGE_METRIC("regha_gc_longest_close_seconds"),
-     .help = "Always 0, because garbage collection pauses no registry."},
     {FIELD_FROM_COUNTER_ARRAY(COUNTER_ARRAY, world_registry, gc.outcome_counts, get_gc_phase_name,
                               GC_PHASE_DONE, GC_PHASE_COUNT),
      FIELD_COUNTER_METRIC("regha_gc_collections_total", "result"),

@@ -79,11 +79,6 @@ static void report_state(struct health_report *report, const struct world_regist
     case CLI_STATE_ADOPTION:
         report_adoption(report, settings->adopting_node);
         break;
-    case CLI_STATE_TAKEOVER:
-        health_report_set_hint_detail(report, "%s", settings->takeover_node);
-        health_report_add_issue(report, HEALTH_NOTICE, HEALTH_CODE_TAKEOVER_UNFINISHED,
-                                "the images are still in the old registry's storage");
-        break;
     case CLI_STATE_MOVE:
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_MOVE_UNFINISHED,
                                 "pushes are refused until the move to another store ends");

@@ -19,21 +19,9 @@ static void check_broken_tags(struct health_report *report, const struct gc_brok
 
 void health_gc_report_issues(struct health_report *report, const struct world_registry *registry)
 {
-    const struct world_gc_pause *gc_pause = &report->world->gc_pause;
     const char *name = registry->settings.params.name;
     char duration[DISPLAY_DURATION_TEXT_BYTES];
 
-    if (world_gc_is_paused(gc_pause, name) && gc_pause->interrupted_pause_id == 0)
-        health_report_add_issue(
-            report, HEALTH_NOTICE, HEALTH_CODE_GC_PAUSE,
-            "registry \"%s\" refuses pushes, because the gc pause of an older release lasts for another %s",
-            name,
-            display_format_duration(monotime_since(report->now, gc_pause->expires_at), duration));
-    if (gc_pause->interrupted_pause_id != 0 && strcmp(gc_pause->registry_name, name) == 0)
-        health_report_add_issue(
-            report, HEALTH_DEGRADED, HEALTH_CODE_GC_INTERRUPTED,
-            "registry \"%s\" refuses pushes until an interrupted gc is recovered%s%s", name,
-            gc_pause->recovery_error[0] != '\0' ? ": " : "", gc_pause->recovery_error);
     if (registry->gc.interrupted_at.ns != 0)
         health_report_add_issue(
             report, HEALTH_DEGRADED, HEALTH_CODE_GC_UNFINISHED,

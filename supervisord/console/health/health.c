@@ -361,7 +361,7 @@ static void check_client_filters(struct health_report *report)
         if (registry->filter.failure)
             health_report_add_issue(
                 report, HEALTH_DEGRADED, HEALTH_CODE_CLIENT_FILTER_MISSING,
-                "registry %s is stopped, because allowed_networks is not in effect: %s", name,
+                "registry %s is stopped, because its client filter is not in effect: %s", name,
                 registry->filter.failure);
         else if (registry->filter.is_flushable)
             health_report_add_issue(

@@ -15,7 +15,6 @@ static const struct naming_issue {
     {HEALTH_CODE_CLIENTS_REFUSED, "clients' requests are refused"},
     {HEALTH_CODE_TAG_BROKEN, "pulls of a tag can fail"},
     {HEALTH_CODE_GC_UNFINISHED, "an interrupted garbage collection is not finished yet"},
-    {HEALTH_CODE_GC_INTERRUPTED, "pushes are refused until an interrupted gc is recovered"},
     {HEALTH_CODE_BACKUP_FAILED, "the last backup failed"},
     {HEALTH_CODE_CACHE_UNTRIMMED, "a cache is not limited to its size"},
     {HEALTH_CODE_PROBE_IMAGE_MISSING, "the image of a probe is missing"},

@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/console/health/recommended.h"
 
-/* The recommended setup has always set these keys. Other clusters may be maintained by other means. */
-static bool follows_recommendations(const struct settings_registry *registry)
-{
-    return registry->requires_login || registry->gc.keep_deleted_ns > 0;
-}
-
 /* The collector itself recognizes a store of the kind "auto". */
 static bool may_have_lagging_listings(const struct settings_registry *registry)
 {
@@ -69,8 +63,6 @@ void health_recommended_report_issues(struct health_report *report)
         health_report_set_current_object(report, "registry", registry->params.name);
         check_version(report, registry);
         check_redirects(report, report->world->registries[i]);
-        if (!follows_recommendations(registry))
-            continue;
         if (!registry->is_pull_through_cache)
             check_schedules(report, registry);
         check_public_name(report, registry);

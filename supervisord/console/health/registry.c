@@ -655,18 +655,16 @@ static void check_registry_config(struct health_report *report,
                                 registry->drift_description);
 }
 
-/* The probes' credential shows across restarts that the registry has had a login. */
 static void check_for_lost_login(struct health_report *report,
                                  const struct world_registry *registry)
 {
     const struct settings_registry *settings = &registry->settings;
 
-    if (settings->is_open && !settings->may_be_open &&
-        (registry->has_required_login || settings->requires_login ||
-         settings->credential_name[0] != '\0'))
+    if (settings->is_open && settings->requires_login)
         health_report_add_issue(report, HEALTH_DEGRADED, HEALTH_CODE_REGISTRY_LOGIN_LOST,
-                                "registry \"%s\" was set up with a login, but is open to anyone",
-                                settings->params.name);
+                                "registry \"%s\" %s, because its config.yml requires no login",
+                                settings->params.name,
+                                registry->status.pid != 0 ? "is open to anyone" : "does not start");
 }
 
 static void check_for_missing_login(struct health_report *report,

@@ -118,18 +118,12 @@
     CODE(MOVE_UNFINISHED, "move-unfinished", "wait for reghactl store move, or repeat it")         \
     CODE(ADOPTION_UNFINISHED, "adoption-unfinished",                                               \
          "wait for reghactl adopt on {detail}, or repeat it there")                                \
-    CODE(TAKEOVER_UNFINISHED, "takeover-unfinished",                                               \
-         "join all nodes, then repeat reghactl setup --adopt on {detail}")                         \
     CODE(REBUILD_UNFINISHED, "rebuild-unfinished",                                                 \
          "run reghactl restore, then reghactl backup init")                                        \
     CODE(DRILL_UNFINISHED, "drill-unfinished",                                                     \
          "run reghactl restore and reghactl verify --deep, then reghactl reset")                   \
     /* Garbage collection */                                                                       \
     CODE(TAG_BROKEN, "tag-broken", "reghactl undelete {name} {detail}")                            \
-    CODE(GC_PAUSE, "gc-pause", "reghactl show gc; wait for the pause to end")                      \
-    CODE(GC_INTERRUPTED, "gc-interrupted",                                                         \
-         "reghactl show cluster, then restore Garage's quorum and wait; see \"Replicated "         \
-         "Garage\" in regha-gc(8)")                                                                \
     CODE(GC_UNFINISHED, "gc-unfinished", "reghactl show gc; wait, or fix the cause that it names") \
     CODE(GC_UNSCHEDULED, "gc-unscheduled",                                                         \
          "regha.conf; add every = \"24h\"; inside gc, then run reghactl apply")                    \

@@ -29,10 +29,23 @@ struct filter_link {
     int owner_fd;
 };
 
-static bool needs_filter(const struct world *world, const struct world_registry *registry)
+static bool has_network_list(const struct world *world, const struct world_registry *registry)
 {
     return registry->settings.allowed_networks.is_set &&
            !settings_is_local_node_witness(world->settings);
+}
+
+/* Clients could evade nginx's access rules on the registry's own ports. */
+static bool must_prevent_bypass(const struct world *world)
+{
+    return world->registry_count > 0 && world->registries[0]->settings.has_node_proxy &&
+           !settings_is_local_node_witness(world->settings) && proxy_gate_is_mandatory();
+}
+
+static bool needs_filter(const struct world *world, const struct world_registry *registry)
+{
+    return has_network_list(world, registry) ||
+           (registry == world->registries[0] && must_prevent_bypass(world));
 }
 
 /* A host name stands for all addresses. */
@@ -79,9 +92,9 @@ static void read_bundle_listeners(struct world_registry *registry)
     if (!buffer ||
         registry_cache_parse_bundle(buffer->bytes, buffer->length_bytes, &info, &ignored_err) < 0)
         return;
-    filter->bundle_listeners[0] = parse_listener(info.listen_address);
-    filter->bundle_listeners[1] = parse_listener(info.debug_address);
-    filter->bundle_listeners[2] = (struct net_filter_listener){.port = info.issuer_port};
+    filter->bundle_listener = parse_listener(info.listen_address);
+    filter->bundle_debug_listener = parse_listener(info.debug_address);
+    filter->bundle_issuer_listener = (struct net_filter_listener){.port = info.issuer_port};
     memcpy(filter->bundle_digest, digest, sizeof(filter->bundle_digest));
 }
 
@@ -111,24 +124,33 @@ static bool may_use_former_listeners(const struct world *world)
     return !world->processes[WORLD_PROCESS_LAUNCHER].is_connected;
 }
 
-static void plan_registry(const struct world *world, struct world_registry *registry,
-                          bool has_proxy, struct net_filter_desired_state *ret_filter)
+/* Adds the registry's and the issuer's ports. `list_owner` is NULL to admit only the nodes. */
+static void plan_client_ports(const struct world *world, struct world_registry *registry,
+                              const struct settings_registry *list_owner,
+                              struct net_filter_desired_state *ret_filter)
 {
     const struct settings_registry *settings = &registry->settings;
     const struct settings_router *router =
         settings_find_router(world->settings, settings->router_name);
 
-    filter_plan_begin(world->settings, settings, router ? &router->params : NULL, ret_filter);
+    filter_plan_begin(world->settings, list_owner, router ? &router->params : NULL, ret_filter);
     for (size_t i = 0; i < world->node_count; i++)
         if (!world->nodes[i]->is_local)
             filter_plan_admit_peer(ret_filter, &world->nodes[i]->status);
     read_bundle_listeners(registry);
-    for (size_t i = 0; i < ARRAY_SIZE(registry->filter.bundle_listeners); i++)
-        filter_plan_add_listener(ret_filter, registry->filter.bundle_listeners[i]);
+    filter_plan_add_listener(ret_filter, registry->filter.bundle_listener);
+    filter_plan_add_listener(ret_filter, registry->filter.bundle_issuer_listener);
     filter_plan_add_listener(ret_filter, parse_listener(settings->params.listen_address));
-    filter_plan_add_listener(ret_filter, parse_listener(settings->params.debug_address));
     filter_plan_add_listener(ret_filter,
                              (struct net_filter_listener){.port = settings->issuer_port});
+}
+
+static void plan_registry(const struct world *world, struct world_registry *registry,
+                          bool has_proxy, struct net_filter_desired_state *ret_filter)
+{
+    plan_client_ports(world, registry, &registry->settings, ret_filter);
+    filter_plan_add_listener(ret_filter, registry->filter.bundle_debug_listener);
+    filter_plan_add_listener(ret_filter, parse_listener(registry->settings.params.debug_address));
     if (has_proxy)
         filter_plan_add_listener(ret_filter, (struct net_filter_listener){.port = NODE_PROXY_PORT});
 }
@@ -152,9 +174,11 @@ static void update_desired(struct filter_link *link, struct world *world, bool h
     struct net_filter_list list = {.count = 0};
 
     for (size_t i = 0; i < world->registry_count; i++)
-        if (needs_filter(world, world->registries[i]))
+        if (has_network_list(world, world->registries[i]))
             plan_registry(world, world->registries[i], has_proxy && i == 0,
                           &list.items[list.count++]);
+    if (must_prevent_bypass(world))
+        plan_client_ports(world, world->registries[0], NULL, &list.items[list.count++]);
     if (!filter_plan_is_equal(&list, &link->needed) || may_use_former_listeners(world)) {
         link->needed = list;
         link->retain_until = monotime_add(now, RETENTION_NS);
@@ -237,7 +261,8 @@ void filter_link_reconcile(struct core *core, struct monotime now)
     struct world *world = &core->world;
 
     if (!link || world->is_waiting_for_node_address ||
-        (!link->is_in_use && !settings_has_allowed_networks(world->settings)))
+        (!link->is_in_use && !settings_has_allowed_networks(world->settings) &&
+         !must_prevent_bypass(world)))
         return;
     const struct world_registry *first = world->registry_count > 0 ? world->registries[0] : NULL;
     /* nginx forwards to the first registry whenever it runs, even if config.yml does not name it. */

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/filter/plan.h"
 
+#define PROXY_BYPASS_NAME "@proxy" /* No registry can have this name. */
+
 static_assert(NET_FILTER_SOURCES_MAX >=
                   ALLOWED_NETWORKS_MAX + SETTINGS_NODES_MAX + VRRP_PARAMS_ADDRESSES_MAX,
               "only the further addresses of very many nodes can be left out");
-static_assert(NET_FILTER_REGISTRIES_MAX >= SETTINGS_REGISTRIES_MAX, "each can have a list");
+static_assert(NET_FILTER_REGISTRIES_MAX > SETTINGS_REGISTRIES_MAX,
+              "each can have a list, and the proxy too");
 static_assert(NET_FILTER_VIPS_MAX >= VRRP_PARAMS_ADDRESSES_MAX, "all VIPs are filtered");
 
 /* Leaves out the prefix length, which would admit the whole subnet. */
@@ -21,8 +24,8 @@ void filter_plan_begin(const struct settings *settings, const struct settings_re
     static_assert(sizeof(ret_filter->name) == sizeof(registry->params.name), "the name fits");
 
     memset(ret_filter, 0, sizeof(*ret_filter));
-    memcpy(ret_filter->name, registry->params.name, sizeof(ret_filter->name));
-    for (size_t i = 0; i < registry->allowed_networks.count; i++)
+    strcpy(ret_filter->name, registry ? registry->params.name : PROXY_BYPASS_NAME);
+    for (size_t i = 0; registry && i < registry->allowed_networks.count; i++)
         ret_filter->sources[ret_filter->source_count++] = registry->allowed_networks.networks[i];
     for (size_t i = 0; router && i < router->address_count; i++) {
         ret_filter->vips[ret_filter->vip_count++] = router->addresses[i];

@@ -11,7 +11,10 @@
 #include "supervisord/settings/model/model.h"
 #include "vrrp/net/message.h"
 
-/* Sets the name, the sources and the VIPs, and no listener. `router` may be NULL. */
+/*
+ * Sets the name, the sources and the VIPs, and no listener. `router` may be NULL. Without `registry`, the
+ * filter is that of the ports behind the node proxy, and admits only the nodes.
+ */
 void filter_plan_begin(const struct settings *settings, const struct settings_registry *registry,
                        const struct vrrp_params *router,
                        struct net_filter_desired_state *ret_filter);

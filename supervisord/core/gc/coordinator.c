@@ -10,7 +10,6 @@
 #include "base/strbuf.h"
 #include "supervisord/console/format/display.h"
 #include "supervisord/core/gc/holder.h"
-#include "supervisord/core/gc/legacy_pause.h"
 #include "supervisord/core/gc/precondition.h"
 #include "supervisord/core/gc/stamps.h"
 #include "supervisord/core/state/launcher.h"
@@ -23,8 +22,7 @@
  */
 #define GC_PROCESS_SILENCE_TIMEOUT_NS (5 * NS_PER_MINUTE)
 /* How long a job waits for the transfers of a registry process that has an in-memory cache. */
-#define CACHE_WAIT_NS           (10 * NS_PER_MINUTE)
-#define RECOVERY_RETRY_DELAY_NS (2 * NS_PER_S)
+#define CACHE_WAIT_NS (10 * NS_PER_MINUTE)
 /* For this long after an interruption, reghad stops usage and verify to resume the removal. */
 #define RESUME_PREEMPTION_PERIOD_NS (10 * NS_PER_MINUTE)
 #define DIFFERENT_RELEASES          "regha-gc and reghad are from different releases"
@@ -32,12 +30,11 @@
 
 struct gc_coordinator {
     struct core *core;
-    struct gc_legacy_pause legacy_pause;
     struct loop_io io; /* Socket to the collector; its fd is -1 if none is running. */
     struct gc_voter voter;
     struct gc_holder holder;
     struct gc_stamps stamps;
-    struct monotime last_message_at, next_recovery_at;
+    struct monotime last_message_at;
     struct monotime lease_seen_at; /* When a job last had this node's vote, or failed to start. */
     const char *stop_reason;       /* NULL unless the job must stop. */
     bool is_refused_temporarily;   /* A request of the job has failed for a cause that may pass. */
@@ -132,22 +129,6 @@ static void record_usage(struct world_gc *gc, const struct gc_result *result)
         gc->largest_repositories[i] = result->repositories[i];
 }
 
-/* Logs only the first failure, because a recovery is retried until it succeeds. */
-static void record_recovery_error(struct gc_coordinator *coordinator, const char *reason,
-                                  struct monotime now)
-{
-    struct world *world = &coordinator->core->world;
-    struct world_gc_pause *pause = &world->gc_pause;
-    const struct journal_entry entry = {WORLD_EVENT_GC, LOG_LEVEL_WARNING, pause->registry_name, "",
-                                        "postponed"};
-
-    if (pause->recovery_error[0] == '\0')
-        journal_add(world, now, &entry,
-                    "recovery from an interrupted gc failed and will be retried: %s", reason);
-    strbuf_format_message(pause->recovery_error, sizeof(pause->recovery_error), "%s", reason);
-    coordinator->next_recovery_at = monotime_add(now, RECOVERY_RETRY_DELAY_NS);
-}
-
 /* Logs only the first failure, because the job is repeated until it succeeds. */
 static void record_resume_error(struct gc_coordinator *coordinator, struct world_registry *registry,
                                 const char *reason, struct monotime now)
@@ -201,10 +182,6 @@ static void finish_garbage_collection(struct gc_coordinator *coordinator, const 
         report->phase = GC_PHASE_FAILED;
         strbuf_format_message(report->reason, sizeof(report->reason), "%s", reason);
     }
-    if (job->task == GC_TASK_RECOVER && report->phase == GC_PHASE_DONE)
-        gc_legacy_pause_end(&coordinator->legacy_pause, job->interrupted_pause_id, now);
-    else if (job->task == GC_TASK_RECOVER)
-        record_recovery_error(coordinator, report->reason, now);
     if (!registry)
         return;
     if (job->task == GC_TASK_RESUME)
@@ -328,9 +305,6 @@ static void handle_collector_request(struct gc_coordinator *coordinator,
         reply_whether_storage_nodes_are_up(coordinator, request->kind, now);
     else if (request->kind != GC_REQUEST_CHECK_GC_ALLOWED || gc_message_needs_lease(job))
         reply_to_collector(coordinator, DIFFERENT_RELEASES);
-    else if (job->task == GC_TASK_RECOVER &&
-             job->interrupted_pause_id != coordinator->core->world.gc_pause.interrupted_pause_id)
-        reply_to_collector(coordinator, "the gc pause has ended");
     else
         reply_to_collector(coordinator, "");
 }
@@ -664,32 +638,6 @@ void gc_coordinator_load_schedules(struct core *core, const char *dir)
 }
 
 /*
- * Starts the recovery of an interrupted pause. It needs no other node, because the store's quorum
- * decides whether it succeeds. Any other job is stopped, because pushes wait for the recovery.
- */
-static void start_recovery_if_due(struct gc_coordinator *coordinator, struct monotime now)
-{
-    struct core *core = coordinator->core;
-    const struct world_gc_pause *pause = &core->world.gc_pause;
-    struct world_registry *registry = world_find_registry(&core->world, pause->registry_name);
-    struct err err;
-
-    if (pause->interrupted_pause_id == 0 || !registry ||
-        !monotime_is_deadline_reached(coordinator->next_recovery_at, now))
-        return;
-    if (coordinator->run.is_running) {
-        if (coordinator->run.job.task != GC_TASK_RECOVER)
-            stop_job(coordinator, STOPPED_FOR_INTERRUPTED_RUN);
-        return;
-    }
-    const struct gc_job job = {.settings = registry->settings.gc,
-                               .task = GC_TASK_RECOVER,
-                               .interrupted_pause_id = pause->interrupted_pause_id};
-    if (gc_coordinator_start_collection(core, registry, job, now, &err) < 0)
-        record_recovery_error(coordinator, err.text, now);
-}
-
-/*
  * Returns this node's position in a round-robin order that starts at the last lease holder, which need
  * not wait for the storage's lock. A holder whose attempt has failed moves to the end.
  */
@@ -744,18 +692,11 @@ static void handle_request_of_node(void *owner, const struct incoming_request *i
     int32_t result = WORLD_COMMAND_FAILED;
 
     if (wire_decode(&gc_message_request_layout, incoming->body, incoming->body_bytes, &request,
-                    sizeof(request)) < 0) {
+                    sizeof(request)) < 0 ||
+        request.kind < GC_REQUEST_HOLD_LEASE)
         (void)err_set(&err, EPROTO, "cannot decode the gc request");
-    } else if (request.kind >= GC_REQUEST_HOLD_LEASE) {
+    else
         result = (int32_t)gc_voter_vote(&coordinator->voter, &request, incoming->node, now, &err);
-    } else if (request.kind == GC_REQUEST_RESUME_REGISTRY) {
-        gc_legacy_pause_end(&coordinator->legacy_pause, request.id, now);
-        result = WORLD_COMMAND_DONE;
-    } else {
-        (void)err_set(
-            &err, ENOTSUP,
-            "the node runs a newer release of regha; upgrade all nodes before you run gc");
-    }
     request_transport_send_reply(core->requests, incoming->call_id, result,
                                  (const uint8_t *)err.text, strlen(err.text));
 }
@@ -772,11 +713,6 @@ static void report_wait_for_lease(struct gc_coordinator *coordinator, struct mon
     handle_collector_report(coordinator, &report, now);
 }
 
-void gc_coordinator_adopt_peer_pause(struct core *core, struct monotime now)
-{
-    gc_legacy_pause_adopt(&core->gc_coordinator->legacy_pause, now);
-}
-
 void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
 {
     struct gc_coordinator *coordinator = core->gc_coordinator;
@@ -788,8 +724,6 @@ void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now)
         finish_garbage_collection(
             coordinator, "the garbage collector is not responding, possibly because a mount hangs",
             now);
-    gc_legacy_pause_check_deadline(&coordinator->legacy_pause, now);
-    start_recovery_if_due(coordinator, now);
     for (size_t i = 0; i < core->world.registry_count; i++) {
         struct world_registry *registry = core->world.registries[i];
         const int64_t scheduled_ns = registry->gc.next_run_wall_ns;
@@ -816,7 +750,6 @@ int gc_coordinator_new(struct core *core, struct err *err)
                .handler = handle_collector_message,
                .owner = coordinator},
     };
-    gc_legacy_pause_init(&coordinator->legacy_pause, core, PROCESS_STATE_DIR, monotime_now());
     gc_voter_init(&coordinator->voter, core, PROCESS_STATE_DIR);
     gc_holder_init(&coordinator->holder, &coordinator->voter, reply_on_lease, coordinator);
     core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION] =
@@ -830,7 +763,6 @@ void gc_coordinator_free(struct core *core)
         return;
     disconnect_collector(core->gc_coordinator, GC_OUTCOME_NONE);
     gc_result_clear(&core->gc_coordinator->run.result);
-    gc_legacy_pause_fini(&core->gc_coordinator->legacy_pause);
     gc_stamps_fini(&core->gc_coordinator->stamps);
     gc_voter_fini(&core->gc_coordinator->voter);
     core->request_handlers[REQUEST_TYPE_GARBAGE_COLLECTION].handle = NULL;

@@ -42,9 +42,6 @@ const struct gc_coordinator_run *gc_coordinator_get_run(const struct core *core)
 /* Refuses the collector's further requests, so that it rolls back its deletions and exits. */
 void gc_coordinator_abort_collection(struct core *core);
 
-/* Call after each heartbeat; see gc_legacy_pause_adopt(). */
-void gc_coordinator_adopt_peer_pause(struct core *core, struct monotime now);
-
 /* Starts the jobs that are due, and detects a hung collector. Call every second. */
 void gc_coordinator_run_periodic_checks(struct core *core, struct monotime now);
 

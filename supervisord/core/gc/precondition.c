@@ -398,8 +398,6 @@ int gc_precondition_check(const struct core *core, const struct gc_request *requ
     const struct world_registry *registry = world_find_registry(world, request->registry);
     struct gc_request local_request;
 
-    if (world->gc_pause.is_in_effect)
-        return err_set(err, EAGAIN, "the deletions of an interrupted gc are not yet complete");
     if (!registry || !registry->has_launcher_status || !core->may_send_desired_state ||
         world->is_waiting_for_node_address || !registry->is_cache_use_known)
         return err_set(err, ENODATA, "the state of the registry is not known");

@@ -647,21 +647,6 @@ static bool may_have_undelivered_responses(struct world_lb_port *lb_port, struct
            monotime_since(lb_port->drain_state.last_traffic_at, now) < LB_DRAIN_IDLE_TIMEOUT_NS;
 }
 
-/*
- * A process from before an upgrade exits 30 s after SIGTERM. Its transfers get their time before
- * the signal instead.
- */
-static int64_t get_drain_timeout_ns(const struct world *world,
-                                    const struct world_registry *registry)
-{
-    const int64_t timeout_ns = world->settings->policy.lb_drain_timeout_ns;
-
-    if (registry && registry->settings.params.overrides_drain_timeout &&
-        !registry->drain_status.overrides_drain_timeout)
-        return MAX(timeout_ns, registry->settings.params.drain_timeout_ns);
-    return timeout_ns;
-}
-
 void lb_ports_update_drain_state(struct core *core, struct monotime now)
 {
     struct world *world = &core->world;
@@ -675,7 +660,7 @@ void lb_ports_update_drain_state(struct core *core, struct monotime now)
             lb_port->drain_state.started_at = now;
             lb_port->is_finishing_connections = lb_port->is_delivering_responses = true;
         }
-        lb_port->drain_state.timeout_ns = get_drain_timeout_ns(world, lb_port->registry);
+        lb_port->drain_state.timeout_ns = world->settings->policy.lb_drain_timeout_ns;
         lb_port->is_finishing_connections &=
             lb_port->status.state <= NET_LB_RULES_INSTALLED && !world->is_override_forced &&
             !monotime_is_deadline_reached(lb_drain_deadline(&lb_port->drain_state), now);
@@ -882,25 +867,6 @@ const struct world_lb_port *lb_ports_find_delivering_port(const struct world *wo
         if (world->lb_ports[i].is_delivering_responses)
             return &world->lb_ports[i];
     return NULL;
-}
-
-bool lb_ports_are_known_to_be_idle(const struct world *world, const struct world_registry *registry,
-                                   struct monotime now)
-{
-    bool is_measured = false;
-
-    for (size_t i = 0; i < world->lb_port_count; i++) {
-        const struct world_lb_port *lb_port = &world->lb_ports[i];
-
-        if (lb_port->registry == registry && monotime_since(lb_port->drain_state.last_traffic_at,
-                                                            now) < lb_port->drain_state.commit_ns)
-            return false;
-        is_measured |= lb_port->registry == registry &&
-                       lb_port->status.state == NET_LB_RULES_INSTALLED &&
-                       monotime_since(lb_port->created_at, lb_port->status_received_at) >
-                           2 * LB_DRAIN_IDLE_TIMEOUT_NS;
-    }
-    return is_measured && !lb_ports_have_recent_traffic(world, registry, now);
 }
 
 bool lb_ports_keep_connections_on_handover(const struct world *world,

@@ -69,8 +69,4 @@ bool lb_ports_have_recent_traffic(const struct world *world, const struct world_
 /* Returns a port on which clients of this drained node still receive responses, or NULL. */
 const struct world_lb_port *lb_ports_find_delivering_port(const struct world *world);
 
-/* Whether the registry has a load-balanced port whose counters show that no transfer is running. */
-bool lb_ports_are_known_to_be_idle(const struct world *world, const struct world_registry *registry,
-                                   struct monotime now);
-
 #endif

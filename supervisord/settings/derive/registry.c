@@ -11,6 +11,7 @@
 #include "base/string_list.h"
 #include "supervisord/distribution/registry_version.h"
 #include "supervisord/settings/derive/cache.h"
+#include "supervisord/settings/derive/safety.h"
 #include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/settings/syntax/value_origin.h"
 
@@ -19,7 +20,6 @@
 #define DRAIN_TIMEOUT_DEFAULT_NS  (30 * NS_PER_S)
 #define DRAIN_TIMEOUT_MARGIN_NS   (5 * NS_PER_S)
 #define DRAIN_TIMEOUT_MAX_NS      (REGISTRY_DRAIN_TIMEOUT_MAX_H * NS_PER_HOUR)
-#define DRAIN_TIMEOUT_LONG_NS     NS_PER_HOUR /* Replaces the 30s that setup used to write. */
 #define SYSTEMD_STOP_TIMEOUT_NS   (65 * NS_PER_MINUTE) /* Matches TimeoutStopSec= in etc/systemd. */
 
 static_assert(CLUSTER_SECRET_KEY_BYTES == crypto_kdf_KEYBYTES,
@@ -27,6 +27,8 @@ static_assert(CLUSTER_SECRET_KEY_BYTES == crypto_kdf_KEYBYTES,
 
 /* The user of Debian's package first, then that of self-built registries. */
 static const char *const default_users[] = {"docker-registry", "registry", NULL};
+static const char *const default_programs[] = {
+    REGISTRY_VERSION_3_PROGRAM, REGISTRY_VERSION_2_PROGRAM, REGISTRY_VERSION_2_OTHER_PROGRAM, NULL};
 
 static void set_default_name(struct defaults_context *defaults, struct settings_registry *registry,
                              size_t registry_index)
@@ -55,8 +57,8 @@ static void set_default_router(struct defaults_context *defaults,
 }
 
 /*
- * Selects the first candidate that exists on this host. If none exists, selects candidates[0], the
- * name that Debian's package uses. Returns the last result of `check_exists`.
+ * Selects the first candidate that exists on this host. If none exists, selects candidates[0].
+ * Returns the last result of `check_exists`.
  */
 static int find_first_existing(void *owner, int (*check_exists)(void *owner, const char *name),
                                const char *const candidates[], const char **ret_name)
@@ -105,19 +107,6 @@ static bool is_plain_command(const struct registry_params *params)
            memcmp(params->argv + program_bytes, plain_arguments, sizeof(plain_arguments)) == 0;
 }
 
-static void warn_missing_program(struct defaults_context *defaults,
-                                 const struct registry_params *params, bool is_default)
-{
-    const struct settings_host_ops *host = defaults->host;
-    const bool suggests_version_3 =
-        is_default && host->check_executable(host->owner, REGISTRY_VERSION_3_PROGRAM) == 0;
-
-    report_config_warning(
-        defaults, params->argv, "program %s does not exist on this host%s", params->argv,
-        suggests_version_3 ? "; `reghactl registry upgrade` selects the installed Distribution 3"
-                           : "");
-}
-
 /* A missing program, like a missing user, is reported only on a node that may run the registry. */
 static void set_default_command(struct defaults_context *defaults,
                                 struct settings_registry *registry)
@@ -127,7 +116,7 @@ static void set_default_command(struct defaults_context *defaults,
     const bool is_default = !defaults_is_field_set(defaults, params->argv);
     const char *binary = params->argv;
     const int r = is_default ? find_first_existing(host->owner, host->check_executable,
-                                                   registry_version_get(2)->programs, &binary)
+                                                   default_programs, &binary)
                              : host->check_executable(host->owner, binary);
 
     if (is_default) {
@@ -136,14 +125,15 @@ static void set_default_command(struct defaults_context *defaults,
         (void)string_list_add(params->argv, &params->argv_bytes, sizeof(params->argv),
                               REGISTRY_BUNDLE_CONFIG_PATH);
         defaults_record_origin(defaults, registry, "command",
-                               r < 0 ? "the default of Debian's package"
+                               r < 0 ? NULL
                                      : "the registry programs that are installed on this host");
     }
     registry->has_plain_command = is_plain_command(params);
     if (!settings_may_local_node_serve(defaults->settings))
         return;
     if (r < 0)
-        warn_missing_program(defaults, params, is_default);
+        report_config_warning(defaults, params->argv, "program %s does not exist on this host",
+                              params->argv);
     else if (host->detect_registry_version)
         registry->major_version = host->detect_registry_version(host->owner, binary);
     registry->queues_uploads = host->queues_uploads && host->queues_uploads(binary);
@@ -233,7 +223,7 @@ static void copy_environment_settings(struct defaults_context *defaults,
 static const char *find_drain_timeout_warning(int64_t drain_ns,
                                               const struct registry_config_info *info)
 {
-    if (info && info->drain_timeout_ns > drain_ns && !info->has_former_default_drain_timeout)
+    if (info && info->drain_timeout_ns > drain_ns)
         return "is shorter than http.draintimeout in config.yml, so the registry can be "
                "killed while it finishes requests";
     if (drain_ns > SYSTEMD_STOP_TIMEOUT_NS)
@@ -249,15 +239,12 @@ static void set_default_drain_timeout(struct defaults_context *defaults,
 {
     int64_t *drain_ns = &registry->params.drain_timeout_ns;
 
-    registry->params.overrides_drain_timeout = info && info->has_former_default_drain_timeout;
     if (!defaults_is_field_set(defaults, drain_ns)) {
         const char *origin = NULL;
 
         *drain_ns = DRAIN_TIMEOUT_DEFAULT_NS;
-        if (registry->params.overrides_drain_timeout) {
-            *drain_ns = DRAIN_TIMEOUT_LONG_NS;
-        } else if (info && info->drain_timeout_ns > 0) {
-            /* During an upgrade, the older launcher refuses more than an hour. */
+        if (info && info->drain_timeout_ns > 0) {
+            /* Setup's hour stays an hour, without the margin. */
             const int64_t max_ns =
                 info->drain_timeout_ns <= NS_PER_HOUR ? NS_PER_HOUR : DRAIN_TIMEOUT_MAX_NS;
 
@@ -309,19 +296,6 @@ static void generate_http_secret(struct defaults_context *defaults,
     sodium_memzero(secret, sizeof(secret));
     sodium_memzero(hex, sizeof(hex));
     sodium_memzero(variable, sizeof(variable));
-}
-
-static void warn_local_storage(struct defaults_context *defaults,
-                               const struct settings_registry *registry,
-                               const struct registry_config_info *info)
-{
-    if (strcmp(info->storage_driver, "filesystem") != 0 &&
-        strcmp(info->storage_driver, "inmemory") != 0)
-        return;
-    report_config_warning(defaults, registry->params.config_path,
-                          "%s uses the storage driver \"%s\", so images remain available after a "
-                          "failover only if all nodes share that storage",
-                          registry->params.config_path, info->storage_driver);
 }
 
 static const struct registry_config_info *load_registry_info(struct defaults_context *defaults,
@@ -415,28 +389,12 @@ static void warn_about_standby_cache(struct defaults_context *defaults,
             registry->params.config_path);
 }
 
-static void check_login(struct defaults_context *defaults, struct settings_registry *registry,
-                        const struct registry_config_info *info)
-{
-    const char *path = registry->params.config_path;
-
-    registry->is_open = info->is_open;
-    registry->may_be_open =
-        defaults_is_field_set(defaults, &registry->requires_login) && !registry->requires_login;
-    /* reghad sees the running bundle, which the change that sets the key may have yet to replace. */
-    if (info->is_open && registry->requires_login && !defaults->host->is_registry_info_cached)
-        report_config_error(defaults, &registry->requires_login,
-                            "is true, but %s requires no login", path);
-    else if (info->has_ignored_login)
-        report_config_warning(defaults, path, "%s " REGISTRY_YAML_IGNORED_LOGIN_TEXT, path);
-}
-
 static void apply_registry_info(struct defaults_context *defaults,
                                 struct settings_registry *registry,
                                 const struct registry_config_info *info)
 {
     registry->is_config_parsed = true;
-    check_login(defaults, registry, info);
+    settings_safety_apply(defaults, registry, info);
     registry->has_drain_timeout = info->drain_timeout_ns > 0;
     registry->is_pull_through_cache = info->is_pull_through_cache;
     registry->cache.upstream = info->upstream;
@@ -463,8 +421,6 @@ static void apply_registry_info(struct defaults_context *defaults,
     settings_endpoints_check_reachability(defaults, registry, info);
     settings_files_check_readable(defaults, registry, info);
     settings_listen_check_address(defaults, registry, info);
-    if (!settings_cache_is_managed(&registry->cache))
-        warn_local_storage(defaults, registry, info);
     warn_duplicate_config_path(defaults, registry);
     set_default_credentials(defaults, registry, info);
     settings_roles_derive(defaults, registry, info);
@@ -533,12 +489,11 @@ void settings_registry_fill_defaults(struct defaults_context *defaults, size_t r
     check_allowed_networks(defaults, &registry->allowed_networks);
     derive_schedules(defaults, registry);
     settings_cache_fill_defaults(defaults, registry);
+    settings_safety_fill_defaults(defaults, registry);
     derive_backup(defaults->settings->origins, &registry->backup);
     set_default_command(defaults, registry);
     check_command_uses_bundle(defaults, registry);
     copy_environment_settings(defaults, registry);
-    if (registry == defaults->settings->registries && defaults->host->read_takeover_node)
-        defaults->host->read_takeover_node(defaults->host->owner, registry);
     const struct registry_config_info *info = load_registry_info(defaults, registry);
     set_default_drain_timeout(defaults, registry, info);
     set_default_overlapping_restart(defaults, registry, info);

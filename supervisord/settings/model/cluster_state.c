@@ -20,8 +20,6 @@ unsigned cluster_state_derive(const struct settings_registry *registry)
 
     if (registry->adopting_node[0] != '\0')
         states |= CLI_STATE_BIT(CLI_STATE_ADOPTION);
-    if (registry->takeover_node[0] != '\0')
-        states |= CLI_STATE_BIT(CLI_STATE_TAKEOVER);
     if (registry->is_readonly_for_move)
         states |= CLI_STATE_BIT(CLI_STATE_MOVE);
     if (backup->is_drill) /* A drill also has the mark of a rebuild. */

@@ -2,8 +2,8 @@
 /*
  * cluster_state - derives the special states of a cluster from the marks in its configuration.
  *
- * Pure: no I/O, clock or global state. config.yml marks an adoption and a move, the file
- * CLUSTER_STATE_TAKEOVER_PATH a takeover, and the group `backup` in regha.conf the other states.
+ * Pure: no I/O, clock or global state. config.yml marks an adoption and a move, and the
+ * group `backup` in regha.conf the other states.
  */
 #ifndef SUPERVISORD_SETTINGS_MODEL_CLUSTER_STATE_H
 #define SUPERVISORD_SETTINGS_MODEL_CLUSTER_STATE_H
@@ -11,9 +11,6 @@
 #include "base/cli/state.h"
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/settings/model/model.h"
-
-/* Names the node that has the images of a takeover, until they have moved. */
-#define CLUSTER_STATE_TAKEOVER_PATH "/etc/regha/adoption"
 
 void cluster_state_copy_marks(struct settings_registry *registry,
                               const struct registry_config_info *info);

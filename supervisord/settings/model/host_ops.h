@@ -61,8 +61,6 @@ struct settings_host_ops {
      * example, -EPERM if others may read it or -EINVAL if it is malformed. Optional.
      */
     int (*check_credential_file)(void *owner, const char *name, struct err *err);
-    /* Gets the node of an unfinished takeover, or "". Optional. */
-    void (*read_takeover_node)(void *owner, struct settings_registry *registry);
     /* Checks that a file used by a probe is readable, or sets `err`. Optional. */
     int (*check_file_readable)(void *owner, const char *path, struct err *err);
     /*

@@ -251,10 +251,8 @@ struct settings_registry {
     /* The marks from which cluster_state.h derives the state, together with `backup`. */
     bool is_readonly_for_move;
     char adopting_node[SETTINGS_NAME_BYTES]; /* "" unless `reghactl adopt` is unfinished there. */
-    char takeover_node[SETTINGS_NAME_BYTES]; /* The same for `reghactl setup --adopt`. */
     bool is_open;        /* Clients need neither a login nor a client certificate. */
     bool requires_login; /* Files with which the registry would be open are refused. */
-    bool may_be_open;    /* The operator has set `requires_login` to false. */
     /* gc.every and backup.every are in regha.conf. An explicit "0s" declines the schedule. */
     bool is_gc_interval_set, is_backup_interval_set;
     /* Finishes in-flight requests on SIGTERM, because http.draintimeout is set. */

@@ -9,7 +9,6 @@
 
 #include "supervisord/settings/model/model.h"
 
-/* reghad sends these numbers to regha-admin, so append new ones. */
 enum protection {
     PROTECTION_LOGIN_GUARD,
     PROTECTION_UNDO,

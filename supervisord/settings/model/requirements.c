@@ -245,7 +245,7 @@ static void add_storage(struct requirements *list, const struct requirements_inp
         add_file(list, GARAGE_TOML_PATH, "Garage");
         add_mount(list, REQUIREMENT_MOUNT_IMAGES, registry->store.managed_directory);
         add_mount(list, REQUIREMENT_MOUNT_METADATA, input->metadata_directory);
-    } else if (input->image_directory && !cluster_state_is(registry, CLI_STATE_TAKEOVER)) {
+    } else if (input->image_directory) {
         add_mount(list, REQUIREMENT_MOUNT_IMAGES, input->image_directory);
         if (!string_has_prefix(input->image_directory, DEFAULT_IMAGE_DIRECTORY))
             add_file(list, DROP_IN_PATTERN, "write access to the images");

@@ -32,6 +32,7 @@
 #include "supervisord/tools/admin/config/session.h"
 #include "supervisord/tools/admin/garage/lmdb_snapshot.h"
 #include "supervisord/tools/admin/keys/key.h"
+#include "supervisord/tools/admin/migration/gc_pause.h"
 #include "supervisord/tools/admin/monitor/hook.h"
 #include "supervisord/tools/admin/monitor/monitor.h"
 #include "supervisord/tools/admin/nodes/node.h"
@@ -138,6 +139,7 @@ static const struct {
     {"store", run_store},
     {"programs", run_programs},
     {"prepare", run_prepare},
+    {"finish-gc", admin_migration_gc_pause_finish},
     {"monitor", admin_monitor_run},
     {"proxy", admin_proxy_run},
     {"proxy rules", admin_proxy_command_rules},

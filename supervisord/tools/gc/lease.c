@@ -64,7 +64,7 @@ int gc_lease_check_replicas(struct gc_run *gc_run)
 {
     struct err cause;
 
-    if (!needs_all_storage_nodes(gc_run) || gc_run->job->task == GC_TASK_RECOVER)
+    if (!needs_all_storage_nodes(gc_run))
         return 0;
     const int r = gc_channel_send_request(gc_run, GC_REQUEST_CHECK_REPLICAS, 0, &cause);
     if (r != -EAGAIN)
@@ -76,10 +76,9 @@ int gc_lease_check_replicas(struct gc_run *gc_run)
     return gc_run->is_sweeping ? 0 : r;
 }
 
-/* A recovery has no lease, so only the lock excludes another recovery. */
-static int allow_missing_lock(const struct gc_run *gc_run, int result)
+static int allow_missing_lock(int result)
 {
-    return store_is_out_of_space(result) && gc_run->job->task != GC_TASK_RECOVER ? 0 : result;
+    return store_is_out_of_space(result) ? 0 : result;
 }
 
 /* A zero time disarms the timer. */
@@ -117,7 +116,7 @@ static int renew(struct gc_run *gc_run)
     /* Waiting for the lock runs the periodic tasks, which must not start another renewal. */
     gc_run->next_renewal_at = MONOTIME_NEVER;
     if (r == 0 && gc_run->has_gc_lock)
-        r = allow_missing_lock(gc_run, store->driver->renew_lock(store));
+        r = allow_missing_lock(store->driver->renew_lock(store));
     gc_run->next_renewal_at = monotime_add(start, RENEWAL_INTERVAL_NS);
     /* An eviction has no lock that could expire. */
     if (r < 0 || !gc_run->is_deleting || gc_message_is_eviction(gc_run->job))
@@ -236,8 +235,7 @@ int gc_lease_acquire_lock(struct gc_run *gc_run)
         !job->settings.has_consistent_listing)
         return fail_unknown_listing_consistency(gc_run->err);
     snprintf(holder, sizeof(holder), "%s in cluster %.12s", job->node_name, job->node_list_digest);
-    const int r =
-        allow_missing_lock(gc_run, store->driver->acquire_lock(store, holder, lifetime_ns));
+    const int r = allow_missing_lock(store->driver->acquire_lock(store, holder, lifetime_ns));
     gc_run->has_gc_lock = r == 0;
     return r < 0 ? r : store->driver->check_listing_consistency(store);
 }

@@ -13,7 +13,6 @@
 #include "supervisord/tools/gc/lease.h"
 #include "supervisord/tools/gc/leftover.h"
 #include "supervisord/tools/gc/problem.h"
-#include "supervisord/tools/gc/recovery.h"
 #include "supervisord/tools/gc/redis.h"
 #include "supervisord/tools/gc/removal/condemn.h"
 #include "supervisord/tools/gc/removal/reclaim.h"
@@ -295,8 +294,6 @@ static int run_task(struct gc_run *gc_run)
         r = gc_lease_check_replicas(gc_run);
     if (r == 0 && !job->dry_run)
         r = gc_lease_acquire_lock(gc_run);
-    if (r == 0 && job->task == GC_TASK_RECOVER)
-        return gc_recovery_run(gc_run);
     if (r == 0 && !job->dry_run)
         r = prepare_writing(gc_run);
     if (r == 0 && job->task == GC_TASK_RESUME)

@@ -142,7 +142,15 @@ static void open_audit_fifo(struct init_admin *admin)
         close(fd);
 }
 
-void init_admin_prepare(struct init_admin *admin, struct loop *loop, const char *libexec_dir)
+static void run_and_wait(struct init_admin *admin, char *words)
+{
+    const pid_t pid = spawn_admin(admin, words);
+
+    if (pid != 0)
+        (void)waitpid(pid, NULL, 0);
+}
+
+bool init_admin_prepare(struct init_admin *admin, struct loop *loop, const char *libexec_dir)
 {
     char commands[][16] = {"sync --offline", "prepare"};
     struct err ignored_err;
@@ -156,12 +164,11 @@ void init_admin_prepare(struct init_admin *admin, struct loop *loop, const char 
     if (process_find_program(libexec_dir, "regha-admin", admin->path, &ignored_err) < 0)
         admin->path[0] = '\0';
     for (size_t i = 0; i < ARRAY_SIZE(commands) && admin->path[0] != '\0' && has_shared_config();
-         i++) {
-        const pid_t pid = spawn_admin(admin, commands[i]);
-
-        if (pid != 0)
-            (void)waitpid(pid, NULL, 0);
-    }
+         i++)
+        run_and_wait(admin, commands[i]);
+    if (admin->path[0] != '\0' && access(PROCESS_GC_PAUSE_PATH, F_OK) == 0)
+        run_and_wait(admin, (char[]){"finish-gc"});
+    return access(PROCESS_GC_PAUSE_PATH, F_OK) < 0;
 }
 
 void init_admin_start(struct init_admin *admin, struct monotime now)

@@ -22,8 +22,11 @@ struct init_admin {
     bool is_stopped;
 };
 
-/* Completes an interrupted installation of files. Blocks, so call it before the programs start. */
-void init_admin_prepare(struct init_admin *admin, struct loop *loop, const char *libexec_dir);
+/*
+ * Completes an interrupted installation of files, and an interrupted gc of early 0.2.0. Blocks, so call
+ * it before the programs start. Returns false if they must not start.
+ */
+bool init_admin_prepare(struct init_admin *admin, struct loop *loop, const char *libexec_dir);
 
 void init_admin_start(struct init_admin *admin, struct monotime now);
 void init_admin_stop(struct init_admin *admin);

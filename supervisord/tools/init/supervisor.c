@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/init/supervisor.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -399,8 +400,9 @@ int init_supervisor_start(struct init_supervisor *supervisor, struct loop *loop,
     struct err ignored_err;
     (void)process_find_program(params->libexec_dir, "reghactl", supervisor->reghactl_path,
                                &ignored_err);
-    if (!params->runs_only_launcher)
-        init_admin_prepare(&supervisor->admin, loop, params->libexec_dir);
+    if (!params->runs_only_launcher &&
+        !init_admin_prepare(&supervisor->admin, loop, params->libexec_dir))
+        return err_set(err, EAGAIN, "an interrupted gc is not finished; see regha-gc(8)");
     r = loop_watch_signals(loop, signals, handle_signal, supervisor);
     if (r < 0)
         return err_set(err, -r, "cannot set up signal handling: %s", strerror(-r));

@@ -9,9 +9,7 @@
 #include "base/cleanup.h"
 #include "supervisord/tools/setup/actions/requirements/node.h"
 #include "supervisord/tools/setup/adopt/job/adopt.h"
-#include "supervisord/tools/setup/adopt/takeover/files.h"
-#include "supervisord/tools/setup/adopt/takeover/report.h"
-#include "supervisord/tools/setup/adopt/takeover/takeover.h"
+#include "supervisord/tools/setup/adopt/offer.h"
 #include "supervisord/tools/setup/choices/move.h"
 #include "supervisord/tools/setup/jobs/draft.h"
 #include "supervisord/tools/setup/jobs/garage/recovery.h"
@@ -23,19 +21,7 @@
 #include "supervisord/tools/setup/model/config.h"
 #include "supervisord/tools/setup/system/host.h"
 
-#define OWN_REGISTRY_TEXT                                                                          \
-    "regha already runs this registry; `reghactl store move` changes its storage, and `reghactl import` adds images"
-
 /* Moves and adoptions. */
-
-static int run_move(struct setup_task *task, enum setup_step step, struct err *err)
-{
-    const int r = setup_task_run(task, step, err);
-
-    if (r < 0 || task->options->dry_run)
-        return r;
-    return setup_takeover_finish(&task->machine, &task->choices, task->call, err);
-}
 
 static int move(struct setup_task *task, struct err *err)
 {
@@ -43,76 +29,7 @@ static int move(struct setup_task *task, struct err *err)
 
     if (r == 0)
         r = setup_move_check_options(&task->machine, &task->choices, err);
-    return r < 0 ? r : run_move(task, SETUP_STEP_MOVE, err);
-}
-
-static int move_adopted_images(struct setup_task *task, struct err *err)
-{
-    const int r = setup_task_inspect(task, NULL, err);
-
-    if (r < 0)
-        return r;
-    if (setup_takeover_can_move(&task->machine, &task->choices))
-        return run_move(task, SETUP_STEP_MOVE_ADOPTED, err);
-    setup_takeover_report_pending_move(task->call);
-    return 0;
-}
-
-static int run_takeover_and_move(struct setup_task *task, enum setup_step step, struct err *err)
-{
-    CLEANUP(setup_task_fini)
-    struct setup_task next = {.options = task->options, .call = task->call};
-
-    setup_takeover_split_choices(&task->machine, &task->choices, &next.choices);
-    const bool can_move = setup_takeover_can_move(&task->machine, &next.choices);
-    if (can_move && !task->machine.was_interrupted)
-        step = SETUP_STEP_FINISH_TAKEOVER;
-    const int r = setup_task_run(task, step, err);
-    if (r < 0 || !task->choices.is_move_pending || (task->options->dry_run && !can_move))
-        return r;
-    return move_adopted_images(&next, err);
-}
-
-static int take_over(struct setup_task *task, struct err *err)
-{
-    int r = setup_task_inspect(task, NULL, err);
-
-    if (r == 0)
-        r = setup_takeover_prepare(&task->machine, task->options, &task->choices, err);
-    if (r < 0 && r != -ECANCELED)
-        fputs(SETUP_ADOPT_REFUSAL_HINT, stderr);
-    return r < 0 ? r : run_takeover_and_move(task, SETUP_STEP_TAKE_OVER, err);
-}
-
-static int resume_takeover(struct setup_task *task, struct err *err)
-{
-    int r = setup_task_inspect(task, NULL, err);
-
-    if (r == 0)
-        r = setup_takeover_resume(&task->machine, task->options->request, &task->choices, err);
-    return r < 0 ? r : run_takeover_and_move(task, SETUP_STEP_RESUME_TAKEOVER, err);
-}
-
-static int repeat_takeover(struct setup_task *task, struct err *err)
-{
-    const int r = setup_task_inspect(task, NULL, err);
-
-    if (r < 0)
-        return r;
-    /* The inspection rolls back an interrupted change, which may have removed the marker. */
-    if (setup_state_read() == SETUP_STATE_TAKEOVER_HERE)
-        return resume_takeover(task, err);
-    if (!setup_takeover_is_repetition(&task->machine, &task->choices))
-        return err_set(err, EEXIST, OWN_REGISTRY_TEXT);
-    return run_takeover_and_move(task, SETUP_STEP_REPEAT_TAKEOVER, err);
-}
-
-static int refuse_other_node(struct err *err)
-{
-    char node[SETTINGS_NAME_BYTES] = "";
-
-    (void)setup_takeover_files_read_marker(node);
-    return err_set(err, EPERM, "node %s has the images; run this command there", node);
+    return r < 0 ? r : setup_task_run(task, SETUP_STEP_MOVE, err);
 }
 
 static int refuse_during_adoption(struct setup_task *task, struct err *err)
@@ -153,13 +70,12 @@ static int adopt_instead(const struct setup_task *task, struct err *err)
 
 static int create(struct setup_task *task, struct err *err)
 {
-    const int answer = setup_takeover_offer(task->options, err);
+    bool adopts;
+    const int r = setup_offer_adoption(task->options, &adopts, err);
 
-    if (answer == SETUP_TAKEOVER_WITH_ADOPT)
-        return adopt_instead(task, err);
-    if (answer == SETUP_TAKEOVER_IN_PLACE)
-        return take_over(task, err);
-    return answer < 0 ? answer : inspect_and_run(task, SETUP_STEP_CREATE, err);
+    if (r < 0)
+        return r;
+    return adopts ? adopt_instead(task, err) : inspect_and_run(task, SETUP_STEP_CREATE, err);
 }
 
 static int recreate_draft(struct setup_task *task, struct err *err)
@@ -231,12 +147,6 @@ static int run_first_step(struct setup_task *task, enum setup_step step, struct 
         return setup_adopt_begin(task, err);
     case SETUP_STEP_CONTINUE_ADOPTION:
         return setup_adopt_continue(task, err);
-    case SETUP_STEP_TAKE_OVER:
-        return take_over(task, err);
-    case SETUP_STEP_RESUME_TAKEOVER:
-        return resume_takeover(task, err);
-    case SETUP_STEP_REPEAT_TAKEOVER:
-        return repeat_takeover(task, err);
     case SETUP_STEP_MOVE:
         return move(task, err);
     case SETUP_STEP_JOIN:
@@ -258,15 +168,13 @@ static int run_first_step(struct setup_task *task, enum setup_step step, struct 
     case SETUP_STEP_REFUSE_NO_REGISTRY:
         return err_set(err, EINVAL, SETUP_MOVE_NO_REGISTRY_TEXT);
     case SETUP_STEP_REFUSE_OWN_REGISTRY:
-        return err_set(err, EEXIST, OWN_REGISTRY_TEXT);
-    case SETUP_STEP_REFUSE_OTHER_NODE:
-        return refuse_other_node(err);
+        return err_set(
+            err, EEXIST,
+            "regha already runs this registry; `reghactl store move` changes its storage, and `reghactl import` adds images");
     case SETUP_STEP_REFUSE_ADOPTING:
         return refuse_during_adoption(task, err);
     case SETUP_STEP_FINISH_DRAFT:
     case SETUP_STEP_RECREATE_DRAFT:
-    case SETUP_STEP_FINISH_TAKEOVER:
-    case SETUP_STEP_MOVE_ADOPTED:
         break;
     }
     return err_set(err, EINVAL, "step %d cannot begin a command", (int)step);

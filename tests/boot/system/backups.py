@@ -42,7 +42,7 @@ def start_reader(node):
         "/etc/regha/regha.conf",
         f'nodes = ( {{ name = "{node.node_name}"; address = "{node.address}"; }} );\n'
         'virtual_routers = ( { vrid = 52; addresses = ( "10.0.0.101" ); } );\n'
-        'registries = ( { config = "/etc/docker/registry/config.yml"; } );\n',
+        'registries = ( { config = "/etc/docker/registry/config.yml"; require_login = false; } );\n',
     )
     node.shell(f"install -d -o docker-registry -g docker-registry {STORAGE}")
     node.shell("systemctl unmask docker-registry; systemctl start docker-registry")

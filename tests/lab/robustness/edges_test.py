@@ -13,7 +13,7 @@ from registry import PATH, Registry
 from scenario import require
 from waiting import wait_for
 
-REGISTRY = f'registries = ( {{ config = "{PATH}"; {Registry().command_key}}} );'
+REGISTRY = f'registries = ( {{ config = "{PATH}"; {Registry().required_keys}}} );'
 PASSWORDS = "/etc/docker/registry/htpasswd"
 CROWD = """\
 import signal, socket

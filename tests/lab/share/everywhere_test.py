@@ -26,12 +26,12 @@ OTHER = "/etc/docker/registry/other.yml"
 UPLOAD = "http://{}:{}/v2/x/blobs/uploads/"
 
 
-def configuration(command_key):
+def configuration(required_keys):
     nodes = ", ".join(f'{{ name = "{name}"; address = "{ADDRESSES[name]}"; }}' for name in NODES)
     return (f"nodes = ( {nodes} );\n"
             f'virtual_routers = ( {{ name = "registry"; vrid = 51; addresses = ( "{VIP}" ); }} );\n'
-            f'registries = ( {{ name = "everywhere"; config = "{registry.PATH}"; {command_key}mode = "active-active"; }},\n'
-            f'               {{ name = "other"; config = "{OTHER}"; {command_key}on_transition = ( "/etc/regha/notify-registry" ); }} );\n'
+            f'registries = ( {{ name = "everywhere"; config = "{registry.PATH}"; {required_keys}mode = "active-active"; }},\n'
+            f'               {{ name = "other"; config = "{OTHER}"; {required_keys}on_transition = ( "/etc/regha/notify-registry" ); }} );\n'
             'probes = ( { name = "command"; type = "exec"; url = "exec:///etc/regha/check"; arguments = ( "/tmp/broken" ); '
             'interval = "200ms"; timeout = "200ms"; rise = 1; fall = 2; } );\n'
             'on_transition = ( "/etc/regha/notify" );\nhook_user = "nobody";\n')
@@ -45,7 +45,7 @@ def plain_configuration():
 class Everywhere(Cluster):
     def configure(self, **options):
         super().configure(**options)
-        self.write("/etc/regha/regha.conf", configuration(self.registry.command_key))
+        self.write("/etc/regha/regha.conf", configuration(self.registry.required_keys))
         self.write("/etc/regha/notify", NOTIFY, 0o755)
         self.write("/etc/regha/notify-registry", NOTIFY_REGISTRY, 0o755)
         self.write("/etc/regha/check", CHECK, 0o755)

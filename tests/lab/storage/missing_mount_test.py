@@ -35,7 +35,7 @@ class DirectoryCluster(clusters.Cluster):
         self.write("/etc/regha/regha.conf", f"""\
 nodes = ( {nodes} );
 virtual_routers = ( {{ name = "registry"; vrid = 51; addresses = ( "{VIP}" ); advert_interval = "100ms"; }} );
-registries = ( {{ config = "{registry.PATH}"; mode = "active-active"; share = true; {self.registry.command_key}}} );
+registries = ( {{ config = "{registry.PATH}"; mode = "active-active"; share = true; {self.registry.required_keys}}} );
 """)
         self.write("/etc/regha/cluster.key", clusters.CLUSTER_KEY + "\n", 0o600, owner="regha")
         for node in self.nodes:

@@ -19,7 +19,7 @@ DIRECTORY = "/etc/docker/registry"
 YAML = f"{DIRECTORY}/config.yml"
 REGHA_CONF = f"""nodes = ( {{ name = "n1"; address = "192.0.2.11"; }} );
 virtual_routers = ( {{ vrid = 51; addresses = ( "{VIP}" ); }} );
-registries = ( {{ config = "{YAML}"; }} );
+registries = ( {{ config = "{YAML}"; require_login = false; }} );
 """
 CONFIG = "version: 0.1\nstorage: {inmemory: {}}\nhttp:\n  addr: :5000 # keep this\n  secret: s\n"
 EC = "-newkey ec -pkeyopt ec_paramgen_curve:P-256"

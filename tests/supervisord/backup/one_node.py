@@ -15,7 +15,7 @@ from paths import ROOT
 REGHA_CONF, CONFIG_YML = pathlib.Path("/etc/regha/regha.conf"), pathlib.Path("/etc/docker/registry/config.yml")
 SETTINGS = f"""nodes = ( {{ name = "n1"; address = "192.0.2.11"; }} );
 virtual_routers = ( {{ vrid = 51; addresses = ( "192.0.2.100" ); }} );
-registries = ( {{ config = "{CONFIG_YML}"; }} );
+registries = ( {{ config = "{CONFIG_YML}"; require_login = false; }} );
 """
 COMMAND_LIMIT_S = 600  # Some commands wait for the end of an outage.
 

@@ -80,12 +80,10 @@ static struct agreement *agreement_of(const struct fixture *fixture, int node_in
     return fixture->nodes[node_index].world_registry.bundle_consensus;
 }
 
-static int publish(struct fixture *fixture, int node_index, uint64_t generation, struct err *err)
+static int publish(struct fixture *fixture, int node_index, struct err *err)
 {
-    return bundle_publish_begin(&fixture->nodes[node_index].world_registry, generation,
-                                generation > 0 ? BUNDLE_PUBLISH_CAUSE_MANUAL_ROLLBACK
-                                               : BUNDLE_PUBLISH_CAUSE_MANUAL,
-                                1000, err);
+    return bundle_publish_begin(&fixture->nodes[node_index].world_registry,
+                                BUNDLE_PUBLISH_CAUSE_MANUAL, 1000, err);
 }
 
 static const struct world_bundle *bundle_status(const struct fixture *fixture, int node_index)
@@ -368,8 +366,10 @@ static void rolled_back_files_are_not_republished(void **state)
     for (int i = 0; i < NODES; i++)
         capture(fixture, i, "version: 0.2");
     await_generation(fixture, 2);
-    assert_int_equal(publish(fixture, 0, 1, &err), 0);
-    assert_int_equal(publish(fixture, 0, 0, &err), -EBUSY);
+    capture(fixture, 0, "version: 0.1");
+    assert_int_equal(publish(fixture, 0, &err), 0);
+    capture(fixture, 0, "version: 0.2");
+    assert_int_equal(publish(fixture, 0, &err), -EBUSY);
     await_generation(fixture, 3);
     stop_node(fixture, 0);
     start_node(fixture, 0);
@@ -413,11 +413,12 @@ static void run_current(struct fixture *fixture, int64_t pid)
            sizeof(registry->status.running_config_digest));
 }
 
-static void publish_previous(struct fixture *fixture, uint64_t previous, uint64_t generation)
+static void publish_text(struct fixture *fixture, const char *text, uint64_t generation)
 {
     struct err err;
 
-    assert_int_equal(publish(fixture, 0, previous, &err), 0);
+    capture(fixture, 0, text);
+    assert_int_equal(publish(fixture, 0, &err), 0);
     await_generation(fixture, generation);
 }
 
@@ -438,7 +439,7 @@ static void unsettled_or_invalid_files_are_not_published(void **state)
     first->auto_publish_delay_ns = 0;
     await_issue(fixture, "the files are invalid");
     assert_int_equal(bundle_status(fixture, 0)->generation, 1);
-    assert_int_equal(publish(fixture, 0, 0, &err), 0);
+    assert_int_equal(publish(fixture, 0, &err), 0);
     await_generation(fixture, 2);
 }
 
@@ -470,10 +471,10 @@ static void running_registry_restarts_once_per_generation(void **state)
     evaluate_node(fixture, 0, monotime_now());
     assert_int_equal(count_restarts(fixture, 0), 1);
     fixture->nodes[0].world_registry.status.pid = 0; /* Another node is Active. */
-    publish_previous(fixture, 1, 3);
+    publish_text(fixture, "version: 0.1", 3);
     assert_int_equal(count_restarts(fixture, 0), 1);
     run_current(fixture, 8);
-    publish_previous(fixture, 2, 4);
+    publish_text(fixture, "version: 0.2", 4);
     assert_int_equal(count_restarts(fixture, 0), 2);
 }
 
@@ -524,9 +525,9 @@ static void pause_blocks_automatic_publish_and_restart(void **state)
     /* n2 may have offered generation 1 again, if it did not know the vote of n3 yet. */
     const uint64_t earlier_attempts = bundle_status(fixture, 1)->publish_attempt.number;
     /* An operator can still publish manually. */
-    assert_int_equal(publish(fixture, 1, 0, &err), 0);
+    assert_int_equal(publish(fixture, 1, &err), 0);
     /* A second request for the same files joins the running attempt. */
-    assert_int_equal(publish(fixture, 1, 0, &err), 0);
+    assert_int_equal(publish(fixture, 1, &err), 0);
     assert_int_equal(bundle_status(fixture, 1)->publish_attempt.number, earlier_attempts + 1);
     assert_true(bundle_publish_is_waiting_for_nodes(&fixture->nodes[1].world));
     await_generation(fixture, 2);
@@ -573,7 +574,7 @@ static void failing_bundle_is_rolled_back(void **state)
     await_issue(fixture, "the registry failed before");
     assert_int_equal(bundle_status(fixture, 0)->generation, 3);
     /* An operator can still publish them manually. */
-    assert_int_equal(publish(fixture, 2, 0, &err), 0);
+    assert_int_equal(publish(fixture, 2, &err), 0);
     await_generation(fixture, 4);
     await_trial(fixture, BUNDLE_CONFIG_TRIAL_ACCEPTED);
 }
@@ -701,9 +702,9 @@ static void node_with_other_node_list_is_not_counted(void **state)
     assert_non_null(
         strstr(bundle_status(fixture, 0)->replication_issue, "n3 has a different node list"));
     capture(fixture, 2, "version: 3");
-    assert_int_equal(publish(fixture, 2, 0, &err), -EPERM);
+    assert_int_equal(publish(fixture, 2, &err), -EPERM);
     capture(fixture, 0, "version: 1");
-    assert_int_equal(publish(fixture, 0, 0, &err), 0);
+    assert_int_equal(publish(fixture, 0, &err), 0);
     snprintf(fixture->nodes[2].nodes[0].settings.name, SETTINGS_NAME_BYTES, "n1");
     bundle_replication_apply_settings(fixture->nodes[2].bundles, true, monotime_now());
     await_generation(fixture, 2);
@@ -734,16 +735,16 @@ static void wiped_node_votes_only_after_reaching_all_nodes(void **state)
         await(fixture, "n2 to be missed", second_node_is_unreachable);
         assert_true(bundle_status(fixture, 2)->lacks_vote_record);
         capture(fixture, 0, "version: 1");
-        assert_int_equal(publish(fixture, 0, 0, &err), -EPERM);
+        assert_int_equal(publish(fixture, 0, &err), -EPERM);
         assert_non_null(strstr(err.text, "n3 has no record of its votes"));
         assert_non_null(strstr(bundle_status(fixture, 0)->replication_issue,
                                "run reghactl bundle forget there"));
         capture(fixture, 2, "version: 1");
-        assert_int_equal(publish(fixture, 2, 0, &err), -EPERM);
+        assert_int_equal(publish(fixture, 2, &err), -EPERM);
     }
     start_node(fixture, 1);
     await_generation(fixture, 1);
-    assert_int_equal(publish(fixture, 2, 0, &err), 0);
+    assert_int_equal(publish(fixture, 2, &err), 0);
     await_generation(fixture, 2);
 }
 
@@ -765,7 +766,7 @@ static void bundle_forget_lets_wiped_node_vote(void **state)
         bundle_publish_resume_after_lost_votes(&fixture->nodes[2].world_registry, 0, &err), 0);
     await_generation(fixture, 1);
     capture(fixture, 2, "version: 1");
-    assert_int_equal(publish(fixture, 2, 0, &err), 0);
+    assert_int_equal(publish(fixture, 2, &err), 0);
     await_generation(fixture, 1002);
 }
 
@@ -841,7 +842,7 @@ static void node_follows_without_voting_while_a_former_writer_hangs(void **state
 
     await_generation(fixture, 1);
     capture(fixture, 0, "version: 1");
-    assert_int_equal(publish(fixture, 0, 0, &err), 0);
+    assert_int_equal(publish(fixture, 0, &err), 0);
     fixture->generation = 2;
     await(fixture, "n3 to try saving", third_node_has_failed_to_save_generation);
     assert_non_null(strstr(agreement_of(fixture, 2)->save_error_message, "still hangs"));

@@ -111,7 +111,6 @@ static void all_fields_round_trip(void **unused)
                                                   .scan_percent = 42,
                                                   .scan_age_ms = 80000,
                                                   .sequence = 90000};
-    status.unrecovered_pause = (struct peer_status_gc_pause){UINT64_MAX - 1, 0xe0000000, 64000};
     const size_t length = peer_status_encode(&status, bytes, sizeof(bytes));
     assert_true(peer_status_decode(bytes, length, &decoded));
     assert_memory_equal(&decoded, &status, sizeof(status));

@@ -28,7 +28,7 @@ static const char configuration[] =
     "{ name = \"n2\"; address = \"10.0.0.12\"; } );\n"
     "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); version = 2; "
     "advert_interval = \"1s\"; legacy_password = \"" SECRET "\"; } );\n"
-    "registries = ( { config = \"/etc/docker/registry/config.yml\"; command = ( "
+    "registries = ( { config = \"/etc/docker/registry/config.yml\"; require_login = false; command = ( "
     "\"/usr/bin/podman\", \"run\", \"-e\", \"REGISTRY_STORAGE_S3_SECRETKEY=a " SECRET "\", "
     "\"--password\", \"" SECRET "\", \"--creds-token=" SECRET "\", \"{bundle}\" ); } );\n"
     "probes = ( { name = \"mysql\"; type = \"exec\"; url = \"exec:///usr/bin/mysqladmin\"; "

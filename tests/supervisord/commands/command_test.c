@@ -198,12 +198,12 @@ static void test_every_command_enforces_its_level(void **state)
         assert_int_equal(run_command(entry.name), WORLD_COMMAND_DENIED);
         assert_non_null(strstr(
             "show info show health show nodes show routers show vips show shares show guard show timers "
-            "show probes show breakers show bundle bundle show bundle history show registries show processes show history "
+            "show probes show breakers show bundle bundle show show registries show processes show history "
             "show events show errors show config show version nagios "
             "wait show gc images usage verify undelete show cluster node list "
             "show env dump support configcheck registry switchover failover drain maint ready pause resume "
             "disable probe enable probe restart-step "
-            "bundle admin clear counters clear failures reload bundle diff bundle publish bundle retry bundle rollback bundle forget",
+            "bundle admin clear counters clear failures reload bundle diff bundle publish bundle retry bundle forget",
             entry.name));
     }
 }
@@ -372,7 +372,7 @@ static void test_only_registry_or_router_needs_no_name(void **state)
     expect_same_output("wait 0s active", "wait 0s active registry");
     expect("failover to n1 --force why", COMMAND_RESULT_PENDING, "");
     assert_int_equal(core_fixture.handovers, 1);
-    expect("bundle rollback 5", COMMAND_RESULT_PENDING, "");
+    expect("bundle publish", COMMAND_RESULT_PENDING, "");
     expect("registry restart", COMMAND_RESULT_PENDING, "");
     assert_int_equal(fixture->registries[0].restart_hold.phase, WORLD_RESTART_HOLD_BEFORE_RESTART);
     world->registry_count = 0;
@@ -570,18 +570,18 @@ static void test_bundle_publish_fails_if_files_unreadable(void **state)
     assert_int_equal(core_fixture.published, 0);
 }
 
-static void test_bundle_rollback_and_forget(void **state)
+static void test_failed_publication_and_forget(void **state)
 {
     struct world_bundle_publish_attempt *attempt = &fixture->registries[0].bundle.publish_attempt;
 
     (void)state;
-    expect("bundle rollback registry last", WORLD_COMMAND_USAGE_ERROR,
-           "invalid generation number \"last\"; see reghactl bundle history\n");
-    expect("bundle rollback registry 5", COMMAND_RESULT_PENDING, "");
-    assert_int_equal(attempt->generation, 5);
+    expect("bundle publish registry", COMMAND_RESULT_PENDING, "");
+    fixture->registries[0].status.config_read_request_id = UINT32_MAX;
+    expect(NULL, COMMAND_RESULT_PENDING, "");
+    expect(NULL, COMMAND_RESULT_PENDING, "");
     attempt->is_running = false;
     snprintf(attempt->message, sizeof(attempt->message), "no majority");
-    expect(NULL, WORLD_COMMAND_FAILED, "cannot publish configuration generation 5: no majority\n");
+    expect(NULL, WORLD_COMMAND_FAILED, "cannot publish configuration generation 7: no majority\n");
     expect("bundle forget", WORLD_COMMAND_DONE, "this node votes on configuration changes again\n");
     core_fixture.result = -EALREADY;
     expect("bundle forget registry", WORLD_COMMAND_DONE, "this node votes already\n");
@@ -1099,7 +1099,7 @@ int main(void)
         TEST(test_clears_counters_and_failures),
         TEST(test_bundle_commands_reread_files_first),
         TEST(test_bundle_publish_fails_if_files_unreadable),
-        TEST(test_bundle_rollback_and_forget),
+        TEST(test_failed_publication_and_forget),
         TEST(test_commands_are_counted_by_result),
         TEST(test_drain_waits_for_handover_and_exit),
         TEST(test_failed_drain_restores_previous_mode),

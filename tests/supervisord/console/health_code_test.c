@@ -385,7 +385,7 @@ static bool inject_registry_fault(int code)
         active_peer->status.probes[0].image_pull_error = PROBE_PULL_ERROR_REDIRECT_FAILED;
         return true;
     case HEALTH_CODE_REGISTRY_LOGIN_LOST:
-        registry->settings.is_open = registry->has_required_login = true;
+        registry->settings.is_open = registry->settings.requires_login = true;
         return true;
     case HEALTH_CODE_REGISTRY_NO_LOGIN:
         registry->settings.is_open = true;
@@ -631,14 +631,6 @@ static bool inject_gc_fault(int code)
     case HEALTH_CODE_TAG_BROKEN:
         registry->gc.broken_tags = (struct gc_broken_tags){true, 1, "app:1", "app@sha256:0a"};
         return true;
-    case HEALTH_CODE_GC_PAUSE:
-        SET_TEXT(world->gc_pause.registry_name, "registry");
-        world->gc_pause.is_in_effect = true;
-        return true;
-    case HEALTH_CODE_GC_INTERRUPTED:
-        SET_TEXT(world->gc_pause.registry_name, "registry");
-        world->gc_pause.interrupted_pause_id = 1;
-        return true;
     case HEALTH_CODE_GC_UNFINISHED:
         registry->gc.interrupted_at = fixture.now;
         return true;
@@ -689,9 +681,6 @@ static bool inject_gc_fault(int code)
         return true;
     case HEALTH_CODE_ADOPTION_UNFINISHED:
         snprintf(registry->settings.adopting_node, sizeof(registry->settings.adopting_node), "n1");
-        return true;
-    case HEALTH_CODE_TAKEOVER_UNFINISHED:
-        snprintf(registry->settings.takeover_node, sizeof(registry->settings.takeover_node), "n1");
         return true;
     case HEALTH_CODE_REBUILD_UNFINISHED:
         registry->settings.backup =

@@ -182,8 +182,7 @@ DEFINE_CHANGE(returned, REGISTRY.bundle.differs_from_local_files = true;
               REGISTRY.bundle.config_trial.state = BUNDLE_CONFIG_TRIAL_ROLLED_BACK)
 DEFINE_CHANGE(gc, (REGISTRY.gc = (struct world_gc){.report = {.phase = GC_PHASE_SWEEPING,
                                                               .stored.bytes = 900,
-                                                              .garbage.bytes = 300,
-                                                              .longest_pause_ns = 2 * NS_PER_S},
+                                                              .garbage.bytes = 300},
                                                    .is_running = true,
                                                    .outcome_counts[GC_PHASE_FAILED] = 1,
                                                    .freed_bytes = 200,
@@ -205,8 +204,6 @@ DEFINE_CHANGE(backup_check, REGISTRY.backup_findings.checked_wall_ns = 2000 * NS
 DEFINE_CHANGE(certificate, (fixture.probes.states[3].certificate_expiry_s = 2000,
                             fixture.probes.states[3].certificate_lifetime_s = 500))
 DEFINE_CHANGE(followed, REGISTRY.followed_wall_ns = 2000 * NS_PER_S)
-DEFINE_CHANGE(closed, (fixture.world.gc_pause = (struct world_gc_pause){.registry_name = "registry",
-                                                                        .is_in_effect = true}))
 DEFINE_CHANGE(node_list_mismatches, REGISTRY.bundle.node_list_mismatch_count++)
 DEFINE_CHANGE(offers, REGISTRY.bundle.offer_result_counts[BUNDLE_CONSENSUS_VOTE_CONFLICT]++)
 DEFINE_CHANGE(damaged, REGISTRY.bundle.corrupt_bundle_counts[WORLD_BUNDLE_CORRUPT_IN_FETCH]++)
@@ -471,8 +468,6 @@ static const struct {
      "regha_bundle_returned{registry=\"registry\"} 1"},
     {"regha_gc_running", change_gc, "regha_gc_running{registry=\"registry\"} 0",
      "regha_gc_running{registry=\"registry\"} 1"},
-    {"regha_gc_closed", change_closed, "regha_gc_closed{registry=\"registry\"} 0",
-     "regha_gc_closed{registry=\"registry\"} 1"},
     {"regha_gc_unfinished", change_unfinished, "regha_gc_unfinished{registry=\"registry\"} 0",
      "regha_gc_unfinished{registry=\"registry\"} 1"},
     {"regha_gc_stored_bytes", change_gc, NULL, "regha_gc_stored_bytes{registry=\"registry\"} 900"},
@@ -481,8 +476,6 @@ static const struct {
      "regha_cache_limit_bytes{registry=\"registry\"} 2097152"},
     {"regha_gc_garbage_bytes", change_gc, NULL,
      "regha_gc_garbage_bytes{registry=\"registry\"} 300"},
-    {"regha_gc_longest_close_seconds", change_gc, NULL,
-     "regha_gc_longest_close_seconds{registry=\"registry\"} 2"},
     {"regha_gc_collections_total", change_gc,
      "regha_gc_collections_total{registry=\"registry\",result=\"failed\"} 0",
      "regha_gc_collections_total{registry=\"registry\",result=\"failed\"} 1"},

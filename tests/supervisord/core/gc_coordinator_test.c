@@ -21,7 +21,6 @@
 #include "base/macro.h"
 #include "supervisord/commands/command.h"
 #include "supervisord/core/gc/coordinator.h"
-#include "supervisord/core/gc/legacy_pause.h"
 #include "supervisord/core/gc/precondition.h"
 #include "supervisord/core/state/launcher.h"
 #include "tests/supervisord/core_fixture.h"
@@ -34,10 +33,9 @@ REPLACE(probe_set_run_probe_now);
 static struct core *const core = &core_fixture.core;
 static struct world *const world = &core_fixture.core.world;
 static struct world_registry *const registry = &core_fixture.world.registries[0];
-static struct gc_legacy_pause legacy_pause;
 static struct gc_request order;
 static struct monotime now;
-static char dir[32], marker_path[48];
+static char dir[32];
 static int collectors; /* Number of collectors requested from the launcher. */
 /* If set, the collector sends this report and exits, and the next log line stops the loop. */
 static const struct gc_report *final_report;
@@ -122,10 +120,8 @@ static int set_up(void **state)
     core->may_send_desired_state = true;
     snprintf(dir, sizeof(dir), "/tmp/regha-gate-XXXXXX");
     assert_non_null(mkdtemp(dir));
-    snprintf(marker_path, sizeof(marker_path), "%s/gc-closed", dir);
     assert_int_equal(loop_new(NS_PER_S, &core->loop, &err), 0);
     now = monotime_now();
-    gc_legacy_pause_init(&legacy_pause, core, dir, now);
     order = (struct gc_request){.id = 7, .duration_ns = NS_PER_HOUR};
     gc_precondition_fill_request(world, registry, &order);
     return 0;
@@ -143,9 +139,7 @@ static int tear_down(void **state)
 {
     (void)state;
     gc_coordinator_free(core);
-    gc_legacy_pause_fini(&legacy_pause);
     loop_free(core->loop);
-    unlink(marker_path);
     remove_stamp("gc-stamp");
     remove_stamp("gc-completed");
     remove_stamp("gc-due");
@@ -181,7 +175,6 @@ static void gc_is_refused_if_any_precondition_fails(void **state)
     EXPECT_REFUSED(world->nodes[2]->settings.is_witness, true, "node list");
     EXPECT_REFUSED(order.bundle_digest[0], 'x', "bundle");
     EXPECT_REFUSED(order.registry[0], 'x', "not known");
-    EXPECT_REFUSED(world->gc_pause.is_in_effect, true, "interrupted gc");
     world->registries = both;
     EXPECT_REFUSED(world->registry_count, 2, "same storage");
 }
@@ -301,85 +294,6 @@ static void job_outlasts_a_new_bundle_with_the_same_storage(void **state)
     assert_non_null(strstr(check_preconditions(), "bundle differs"));
 }
 
-static void advance_time(int64_t duration_ns)
-{
-    now = monotime_add(now, duration_ns);
-    gc_legacy_pause_check_deadline(&legacy_pause, now);
-}
-
-/* Starts with the marker file that an older reghad has written, or without one. */
-static void restart_with_marker(const struct gc_request *request)
-{
-    uint8_t bytes[WIRE_MESSAGE_BYTES_MAX];
-
-    gc_legacy_pause_fini(&legacy_pause);
-    unlink(marker_path);
-    if (request) {
-        const int length = wire_encode(&gc_message_request_layout, request, bytes, sizeof(bytes));
-        FILE *file = fopen(marker_path, "w");
-
-        assert_non_null(file);
-        assert_int_equal(fwrite(bytes, 1, (size_t)length, file), length);
-        fclose(file);
-    }
-    world->gc_pause = (struct world_gc_pause){.is_in_effect = false};
-    gc_legacy_pause_init(&legacy_pause, core, dir, now);
-}
-
-static void pause_of_an_older_release_lasts_until_its_deadline(void **state)
-{
-    (void)state;
-    order.kind = GC_REQUEST_EXTEND_PAUSE;
-    restart_with_marker(&order);
-    advance_time(order.duration_ns - 1);
-    assert_true(world_gc_is_paused(&world->gc_pause, order.registry));
-    assert_int_equal(world->gc_pause.unrecovered.pause_id, 0);
-    advance_time(1);
-    assert_false(world->gc_pause.is_in_effect);
-}
-
-static void interrupted_pause_refuses_pushes_until_its_recovery(void **state)
-{
-    (void)state;
-    order.kind = GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED;
-    restart_with_marker(&order);
-    advance_time(order.duration_ns - 1); /* The collector may still delete. */
-    assert_int_equal(world->gc_pause.interrupted_pause_id, 0);
-    advance_time(NS_PER_HOUR);
-    gc_legacy_pause_end(&legacy_pause, order.id + 1, now);
-    assert_true(world->gc_pause.is_in_effect);
-    assert_int_equal(world->gc_pause.interrupted_pause_id, order.id);
-    gc_legacy_pause_end(&legacy_pause, order.id, now);
-    assert_string_equal(check_preconditions(), "");
-}
-
-static void new_node_adopts_an_unrecovered_pause(void **state)
-{
-    struct world_node *peer = world->nodes[2];
-
-    (void)state;
-    order.kind = GC_REQUEST_EXTEND_PAUSE_UNTIL_RECOVERED;
-    restart_with_marker(&order);
-    peer->status.unrecovered_pause = world->gc_pause.unrecovered;
-    peer->status_received_at = now;
-    restart_with_marker(NULL);
-    peer->is_reachable = false;
-    gc_legacy_pause_adopt(&legacy_pause, now);
-    assert_false(world->gc_pause.is_in_effect);
-    peer->is_reachable = true;
-    gc_legacy_pause_adopt(&legacy_pause, now);
-    advance_time(order.duration_ns - 1);
-    assert_true(world->gc_pause.is_in_effect);
-    assert_int_equal(world->gc_pause.interrupted_pause_id, 0);
-    advance_time(1);
-    assert_int_equal(world->gc_pause.interrupted_pause_id, order.id);
-    gc_legacy_pause_end(&legacy_pause, order.id, now);
-    peer->status_received_at = now;
-    gc_legacy_pause_adopt(&legacy_pause, now); /* The peer has not recovered yet. */
-    assert_false(world->gc_pause.is_in_effect);
-    assert_int_equal(world->gc_pause.unrecovered.pause_id, 0);
-}
-
 static void schedule_hourly(void)
 {
     struct err err;
@@ -493,19 +407,6 @@ static void replica_counts_as_down_if_its_breaker_or_its_node_fails(void **state
     assert_int_equal(gc_precondition_check_replicas(world, registry, now, &err), -EAGAIN);
     registry->settings.store.is_on_nodes = false;
     assert_int_equal(gc_precondition_check_replicas(world, registry, now, &err), 0);
-}
-
-static void recovery_starts_although_a_node_is_down(void **state)
-{
-    (void)state;
-    schedule_hourly();
-    world->nodes[2]->is_reachable = false;
-    world->gc_pause.interrupted_pause_id = 7;
-    memcpy(world->gc_pause.registry_name, order.registry, sizeof(order.registry));
-    tick_at(world->wall_ns);
-    tick_at(world->wall_ns);
-    assert_int_equal(collectors, 1);
-    assert_int_equal(gc_coordinator_get_run(core)->job.interrupted_pause_id, 7);
 }
 
 static void stop_loop(struct loop_timer *timer, struct monotime at)
@@ -874,12 +775,8 @@ int main(void)
         TEST(unreadable_objects_need_evidence_of_all_storage_nodes),
         TEST(second_writer_is_found_through_the_environment),
         TEST(job_outlasts_a_new_bundle_with_the_same_storage),
-        TEST(pause_of_an_older_release_lasts_until_its_deadline),
-        TEST(interrupted_pause_refuses_pushes_until_its_recovery),
-        TEST(new_node_adopts_an_unrecovered_pause),
         TEST(collector_learns_that_the_store_has_a_single_copy),
         TEST(replica_counts_as_down_if_its_breaker_or_its_node_fails),
-        TEST(recovery_starts_although_a_node_is_down),
         TEST(resume_stops_an_inspection_first),
         TEST(only_active_node_runs_scheduled_gc),
         TEST(due_gc_is_postponed_while_healing_or_paused),

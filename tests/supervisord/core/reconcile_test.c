@@ -309,58 +309,21 @@ static void registry_start_waits_for_its_config(void **state)
     assert_true(fixture->runs[1]);
 }
 
-/* A peer might report an unrecovered gc pause. This one is down, so the wait must time out. */
-static void registry_start_on_garage_waits_for_peers(void **state)
+static void registry_without_its_login_does_not_start_but_keeps_running(void **state)
 {
     struct fixture *fixture = *state;
-    struct world *world = &fixture->core.world;
-    struct world_node peer = {.is_local = false}, *nodes[] = {&peer};
-    const struct monotime now = monotime_now();
+    struct world_registry *registry = &fixture->registry;
 
-    world->nodes = nodes;
-    world->node_count = 1;
-    world->processes[WORLD_PROCESS_VRRP].connection_changed_at = now;
-    fixture->settings.cluster.heartbeat_interval_ns = NS_PER_S;
-    fixture->registry.settings.store.kind = STORE_KIND_GARAGE;
-    fixture->registry.is_config_read = true;
-    reconcile_run(&fixture->core, now);
-    assert_false(fixture->registry.should_run);
-    assert_true(fixture->core.evaluation_timer.deadline.ns <= now.ns + 5 * NS_PER_S);
-    reconcile_run(&fixture->core, monotime_add(now, 5 * NS_PER_S));
-    assert_true(fixture->registry.should_run);
-    fixture->registry.should_run = false;
-    peer.status_received_at = now;
-    reconcile_run(&fixture->core, now);
-    assert_true(fixture->registry.should_run);
-}
-
-static void new_node_on_garage_waits_until_a_peer_reports(void **state)
-{
-    struct fixture *fixture = *state;
-    struct world *world = &fixture->core.world;
-    struct world_node peer = {.is_reachable = true}, dead_peer = {.is_reachable = false},
-                      *nodes[] = {&peer, &dead_peer};
-    const struct monotime now = monotime_now();
-
-    world->nodes = nodes;
-    world->node_count = 2;
-    fixture->registry.settings.store.kind = STORE_KIND_GARAGE;
-    fixture->registry.is_config_read = true;
-    fixture->registry.bundle.lacks_vote_record = true;
-    reconcile_run(&fixture->core, now); /* The peer's reghad is down. */
-    assert_false(fixture->registry.should_run);
-    peer.is_reachable = false;
-    fixture->registry.bundle.generation = 1; /* From a witness. */
-    reconcile_run(&fixture->core, now);
-    assert_false(fixture->registry.should_run);
-    fixture->registry.bundle.generation = 0; /* The first node of a new cluster. */
-    reconcile_run(&fixture->core, now);
-    assert_true(fixture->registry.should_run);
-    fixture->registry.should_run = false;
-    peer.is_reachable = true;
-    peer.status_received_at = now;
-    reconcile_run(&fixture->core, now);
-    assert_true(fixture->registry.should_run);
+    registry->is_config_read = registry->settings.is_open = registry->settings.requires_login =
+        true;
+    reconcile_run(&fixture->core, monotime_now());
+    assert_false(registry->should_run);
+    registry->settings.requires_login = false;
+    reconcile_run(&fixture->core, monotime_now());
+    assert_true(registry->should_run);
+    registry->settings.requires_login = true;
+    reconcile_run(&fixture->core, monotime_now());
+    assert_true(registry->should_run);
 }
 
 static void set_registry_running(struct fixture *fixture, bool readonly)
@@ -602,9 +565,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(node_that_steps_aside_stays_eligible, setup, teardown),
         cmocka_unit_test_setup_teardown(second_family_gets_verdict_of_first, setup, teardown),
         cmocka_unit_test_setup_teardown(registry_start_waits_for_its_config, setup, teardown),
-        cmocka_unit_test_setup_teardown(registry_start_on_garage_waits_for_peers, setup, teardown),
-        cmocka_unit_test_setup_teardown(new_node_on_garage_waits_until_a_peer_reports, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(registry_without_its_login_does_not_start_but_keeps_running,
+                                        setup, teardown),
     };
 
     log_open("steer_test", LOG_LEVEL_ERR);

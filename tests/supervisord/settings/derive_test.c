@@ -20,8 +20,9 @@
 #define NODES                                                                                      \
     "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; }, "                                      \
     "{ name = \"n2\"; address = \"10.0.0.12\"; } );\n"
-#define ROUTER   "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); } );\n"
-#define REGISTRY "registries = ( { config = \"/etc/docker/registry/config.yml\"; } );\n"
+#define ROUTER "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); } );\n"
+#define REGISTRY                                                                                   \
+    "registries = ( { config = \"/etc/docker/registry/config.yml\"; require_login = false; } );\n"
 
 static FILE *warnings; /* NULL: they are discarded */
 
@@ -107,7 +108,7 @@ static void test_vip_probe_ignores_unverified_server_name(void **state)
         NODES ROUTER
         "probes = ( { name = \"own\"; type = \"registry\"; url = \"https://localhost:5000\"; "
         "tls_verify = false; } );\n"
-        "registries = ( { config = \"/etc/docker/registry/config.yml\"; ready = \"own\"; } );\n",
+        "registries = ( { config = \"/etc/docker/registry/config.yml\"; require_login = false; ready = \"own\"; } );\n",
         &fixture);
 
     (void)state;
@@ -140,10 +141,11 @@ static void test_custom_command_disables_handover_default(void **state)
         struct host_fixture fixture = {.dir = "."};
         char text[1024];
 
-        snprintf(text, sizeof(text),
-                 NODES ROUTER
-                 "registries = ( { config = \"/etc/docker/registry/config.yml\"; %s } );",
-                 rows[i].extra_keys);
+        snprintf(
+            text, sizeof(text),
+            NODES ROUTER
+            "registries = ( { config = \"/etc/docker/registry/config.yml\"; require_login = false; %s } );",
+            rows[i].extra_keys);
         struct settings *settings = parse_settings(text, &fixture);
         assert_int_equal(settings->registries[0].params.supports_overlapping_restart,
                          rows[i].handover);
@@ -246,7 +248,8 @@ static void test_http_secret_is_derived_from_cluster_key(void **state)
     assert_string_equal(settings->registries[0].params.environment, want);
     settings_free(settings);
     settings = parse_settings(
-        NODES ROUTER "registries = ( { config = \"/etc/docker/registry/proxy.yml\"; } );\n",
+        NODES ROUTER
+        "registries = ( { config = \"/etc/docker/registry/proxy.yml\"; require_login = false; } );\n",
         &fixture);
     assert_int_equal(settings->registries[0].params.environment_bytes, 0);
     assert_false(settings->registries[0].has_generated_secret);
@@ -372,9 +375,11 @@ static void test_derives_probe_for_each_storage_type(void **state)
         struct host_fixture fixture = {.dir = "."};
         char text[1024];
 
-        snprintf(text, sizeof(text),
-                 NODES ROUTER "registries = ( { config = \"/etc/docker/registry/%s\"; } );",
-                 rows[i].config);
+        snprintf(
+            text, sizeof(text),
+            NODES ROUTER
+            "registries = ( { config = \"/etc/docker/registry/%s\"; require_login = false; } );",
+            rows[i].config);
         struct settings *settings = parse_settings(text, &fixture);
         assert_non_null(settings);
         const struct probe_params *registry = find_probe(settings, "registry-read");
@@ -398,7 +403,8 @@ static void test_router_requires_local_token_server(void **state)
 {
     struct host_fixture fixture = {.dir = "."};
     struct settings *settings = parse_settings(
-        NODES ROUTER "registries = ( { config = \"/etc/docker/registry/token-at-vip.yml\"; } );",
+        NODES ROUTER
+        "registries = ( { config = \"/etc/docker/registry/token-at-vip.yml\"; require_login = false; } );",
         &fixture);
 
     (void)state;
@@ -451,7 +457,7 @@ static void test_local_minio_is_probed_at_ipv6_address(void **state)
         "addresses = ( \"10.0.0.100\" ); },\n"
         "{ name = \"storage\"; vrid = 52; interface = \"eth0\"; "
         "addresses = ( \"10.0.0.101\" ); } );\n"
-        "registries = ( { config = \"/etc/docker/registry/storage.yml\"; "
+        "registries = ( { config = \"/etc/docker/registry/storage.yml\"; require_login = false; "
         "follows = \"registry\"; } );\n",
         &fixture);
 
@@ -491,14 +497,18 @@ static void test_derives_peers_that_breaker_watches(void **state)
         "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; }, "
         "{ name = \"n2\"; address = \"10.0.0.12\"; witness = true; } );\n" ROUTER REGISTRY,
         0, "", 0);
-    check_watched(NODES ROUTER "registries = ( { config = \"/etc/docker/registry/far.yml\"; } );\n",
-                  0, "", 0);
-    check_watched(NODES ROUTER
-                  "registries = ( { config = \"/etc/docker/registry/named.yml\"; } );\n",
-                  0, "", 0);
-    check_watched(NODES ROUTER
-                  "registries = ( { config = \"/etc/docker/registry/node.yml\"; } );\n",
-                  1, "10.0.0.12", 9000);
+    check_watched(
+        NODES ROUTER
+        "registries = ( { config = \"/etc/docker/registry/far.yml\"; require_login = false; } );\n",
+        0, "", 0);
+    check_watched(
+        NODES ROUTER
+        "registries = ( { config = \"/etc/docker/registry/named.yml\"; require_login = false; } );\n",
+        0, "", 0);
+    check_watched(
+        NODES ROUTER
+        "registries = ( { config = \"/etc/docker/registry/node.yml\"; require_login = false; } );\n",
+        1, "10.0.0.12", 9000);
     check_watched(NODES ROUTER REGISTRY "breaker = { peers = (); };\n", 0, "", 0);
     check_watched(NODES ROUTER "breaker = { peers = ( \"127.0.0.1:1\", \"10.0.0.11:1\", "
                                "\"[fd00::9]:7480\", \"[fd00::9]:7480\" ); };\n",
@@ -563,8 +573,8 @@ static void test_shared_config_with_another_environment(void **state)
     warnings = fmemopen(text, sizeof(text) - 1, "w");
     settings_free(parse_settings(
         NODES ROUTER
-        "registries = ( { name = \"a\"; config = \"/etc/docker/registry/config.yml\"; },"
-        "{ name = \"b\"; config = \"/etc/docker/registry/config.yml\";"
+        "registries = ( { name = \"a\"; config = \"/etc/docker/registry/config.yml\"; require_login = false; },"
+        "{ name = \"b\"; config = \"/etc/docker/registry/config.yml\"; require_login = false;"
         "environment = ( \"REGISTRY_STORAGE_S3_BUCKET=other\" ); } );\n",
         &fixture));
     assert_int_equal(fclose(warnings), 0);
@@ -593,12 +603,13 @@ static void test_derived_probes_beside_configured_requirements(void **state)
         char text[1024], required[128] = "";
         struct strbuf names = strbuf_from_buffer(required, sizeof(required));
 
-        snprintf(text, sizeof(text),
-                 NODES
-                 "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.101\" ); %s } );\n"
-                 "probes = ( { name = \"own\"; type = \"tcp\"; url = \"tcp://127.0.0.1:1\"; } );\n"
-                 "registries = ( { config = \"/etc/docker/registry/storage.yml\"; } );\n",
-                 rows[i].keys);
+        snprintf(
+            text, sizeof(text),
+            NODES
+            "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.101\" ); %s } );\n"
+            "probes = ( { name = \"own\"; type = \"tcp\"; url = \"tcp://127.0.0.1:1\"; } );\n"
+            "registries = ( { config = \"/etc/docker/registry/storage.yml\"; require_login = false; } );\n",
+            rows[i].keys);
         struct settings *settings = parse_settings(text, &fixture);
         assert_non_null(settings);
         const struct settings_router *router = &settings->routers[0];

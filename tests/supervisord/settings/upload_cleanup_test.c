@@ -30,11 +30,12 @@ static uint32_t derive_abort_age_h(const char *endpoint, const char *maintenance
         "version: 0.1\nhttp: {addr: ':5000'}\nstorage:\n  maintenance: {%s}\n"
         "  s3: {region: garage, regionendpoint: '%s', bucket: images, accesskey: a, secretkey: b}\n",
         maintenance, endpoint);
-    dprintf(settings_fd,
-            "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; } );\n"
-            "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); } );\n"
-            "registries = ( { config = \"/etc/docker/registry/%d\"; %s } );\n",
-            yaml_fd, keys);
+    dprintf(
+        settings_fd,
+        "nodes = ( { name = \"n1\"; address = \"10.0.0.11\"; } );\n"
+        "virtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); } );\n"
+        "registries = ( { config = \"/etc/docker/registry/%d\"; require_login = false; %s } );\n",
+        yaml_fd, keys);
     snprintf(path, sizeof(path), "/proc/self/fd/%d", settings_fd);
     assert_int_equal(settings_read(path, &host, stderr, NULL, &settings), 0);
     const struct upload_cleanup_plan plan =

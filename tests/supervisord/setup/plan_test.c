@@ -169,12 +169,9 @@ static void test_join_without_images_pushes_nothing(void **state)
                 "join-layout await-registry check-node end-join");
 }
 
-static void test_only_a_takeover_stops_the_old_registry(void **state)
+static void test_an_adoption_leaves_the_old_registry_running(void **state)
 {
     facts.is_registry_unit_on = true;
-    facts.step = SETUP_STEP_TAKE_OVER;
-    assert_plan("take-over save-answers write-files disable-registry-unit start-regha "
-                "await-registry push-probe-image check-node");
     facts.step = SETUP_STEP_BEGIN_ADOPTION;
     choices.adoption = (struct setup_adoption *)state; /* The plan does not read it. */
     facts.has_old_registry = true;
@@ -260,7 +257,7 @@ int main(void)
         cmocka_unit_test_setup(test_other_storage_is_tested_first_and_noted, use_running_node),
         cmocka_unit_test_setup(test_ports_and_proxies_precede_the_files, use_running_node),
         cmocka_unit_test_setup(test_join_without_images_pushes_nothing, use_new_node),
-        cmocka_unit_test_setup(test_only_a_takeover_stops_the_old_registry, use_new_node),
+        cmocka_unit_test_setup(test_an_adoption_leaves_the_old_registry_running, use_new_node),
         cmocka_unit_test_setup(test_rebuild_tests_the_rules_before_it_shares_them,
                                use_running_node),
         cmocka_unit_test_setup(test_each_phase_of_a_move_meets_the_requirements, use_running_node),

@@ -6,10 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cleanup.h"
+#include "base/os/file_save.h"
 #include "supervisord/tools/admin/change/apply.h"
 #include "supervisord/tools/admin/change/change.h"
 #include "supervisord/tools/admin/keys/key.h"
 #include "supervisord/tools/admin/nodes/join.h"
+#include "supervisord/tools/admin/nodes/join_file.h"
 #include "supervisord/tools/admin/nodes/node.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "tests/supervisord/simulation/counters.h"
@@ -215,11 +218,25 @@ int sim_commands_change_nothing(struct sim_machine *machine)
 
 /* Joining. */
 
-static int run_export(struct command *command, struct admin_call *call, struct err *err)
+/* The simulator has no tickets, so a join file carries the export. */
+static int run_export(struct command *command, struct admin_call *, struct err *err)
 {
-    const int r = admin_join_write_file(JOIN_FILE_PATH, err);
+    static struct admin_snapshot files;
+    CLEANUP(cleanup_free_string) char *export = NULL, *text = NULL;
+    size_t export_bytes, text_bytes;
+    int r = admin_shared_export(&export, &export_bytes, err);
 
-    (void)call;
+    if (r < 0)
+        return r;
+    files =
+        (struct admin_snapshot){1, {{"shared", export, export_bytes, "root", "root", .mode = 0}}};
+    FILE *stream = open_memstream(&text, &text_bytes);
+    admin_join_file_format(&files, stream);
+    fclose(stream);
+    r = file_save_bytes(&(struct file_replace_params){.path = JOIN_FILE_PATH,
+                                                      .mode = 0600,
+                                                      .flags = FILE_SAVE_MAKE_PARENTS},
+                        text, text_bytes, err);
     command->join_file = sim_disk_find(&sim_current_machine()->disk->live, JOIN_FILE_PATH);
     return r;
 }

@@ -42,10 +42,11 @@ void sim_config_write_first_files(struct sim_machine *machine, unsigned nodes)
                       node->address);
         separator = ",\n";
     }
-    strbuf_format(&conf,
-                  "\n);\nvirtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); } );\n"
-                  "registries = ( { config = \"%s\"; mode = \"active-active\"; } );\n",
-                  sim_config_paths[SIM_FILE_CONFIG_YML]);
+    strbuf_format(
+        &conf,
+        "\n);\nvirtual_routers = ( { vrid = 51; addresses = ( \"10.0.0.100\" ); } );\n"
+        "registries = ( { config = \"%s\"; require_login = false; mode = \"active-active\"; } );\n",
+        sim_config_paths[SIM_FILE_CONFIG_YML]);
     sim_disk_write(machine->disk, ADMIN_REGHA_CONF, text, 0644);
     sim_disk_write(machine->disk, sim_config_paths[SIM_FILE_CONFIG_YML], CONFIG_YML, 0644);
     sim_disk_write(machine->disk, sim_config_paths[SIM_FILE_NOTES], "\n", 0600);

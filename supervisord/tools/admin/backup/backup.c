@@ -17,6 +17,7 @@
 #include "supervisord/tools/admin/backup/site.h"
 #include "supervisord/tools/admin/change/target.h"
 #include "supervisord/tools/admin/config/trial.h"
+#include "supervisord/tools/admin/migration/config.h"
 #include "supervisord/tools/backup/baseline.h"
 #include "supervisord/tools/backup/check.h"
 #include "supervisord/tools/backup/create.h"
@@ -68,6 +69,14 @@ static const struct admin_snapshot *get_files_to_save(const struct admin_change 
                : &change->files;
 }
 
+static int seal_configuration(const struct admin_backup_task *task, char **ret_sealed)
+{
+    struct admin_snapshot files = *get_files_to_save(task->change);
+    const int r = admin_migration_config_stamp(&files, task->change->arena, task->err);
+
+    return r < 0 ? r : admin_recovery_seal(&files, &task->key, ret_sealed, task->err);
+}
+
 static bool expires_untagged(const struct settings_gc *gc)
 {
     for (size_t i = 0; i < gc->retention_rule_count; i++)
@@ -85,8 +94,7 @@ static int write_snapshot(struct admin_backup_task *task, struct backup_archive 
     task->snapshot_time_ns = wall_clock_ns();
     task->job.expires_untagged = expires_untagged(&task->store.registry->gc);
     if (r == 0)
-        r = admin_recovery_seal(get_files_to_save(task->change), &task->key, &configuration,
-                                task->err);
+        r = seal_configuration(task, &configuration);
     if (r == 0)
         r = backup_create_snapshot(archive, &task->store.location, configuration);
     if (r < 0)

@@ -114,9 +114,31 @@ static int copy_users(const struct admin_target *source, struct admin_target *ta
     return r < 0 ? r : admin_login_store(&login, err);
 }
 
-static int copy_anonymous_access(const struct settings_registry *saved,
+/* Whether a client certificate or a proxy may limit the main site's clients, but not this site's. */
+static bool lacks_limits(const struct admin_target *source, const struct admin_target *target)
+{
+    const struct registry_config_info *saved = &source->info, *own = &target->info;
+
+    if (saved->requires_client_certificate && !own->requires_client_certificate)
+        return true;
+    if (saved->has_node_proxy)
+        return source->registry->has_proxy_rules &&
+               !(own->has_node_proxy && target->registry->has_proxy_rules);
+    return saved->is_behind_proxy && !own->is_behind_proxy;
+}
+
+static int copy_anonymous_access(const struct admin_target *source,
                                  const struct admin_target *target, struct err *err)
 {
+    const struct settings_registry *saved = source->registry;
+
+    if ((saved->allows_anonymous_pull || saved->anonymous_repositories_bytes > 0) &&
+        lacks_limits(source, target)) {
+        fputs(
+            "This site allows no further anonymous pulls, because it lacks the main site's limits on clients.\n",
+            target->change->call->out);
+        return 0;
+    }
     int r = admin_target_set_conf(target, "anonymous_pull",
                                   saved->allows_anonymous_pull ? "true" : NULL, err);
     size_t index = 0;
@@ -166,5 +188,5 @@ int admin_identity_stage(const struct admin_identity *identity, struct admin_tar
         r = admin_roles_set(target, &default_realm, err);
     if (r >= 0)
         r = copy_allowed_networks(&source->registry->allowed_networks, target, err);
-    return r < 0 ? r : copy_anonymous_access(source->registry, target, err);
+    return r < 0 ? r : copy_anonymous_access(source, target, err);
 }

@@ -39,7 +39,7 @@ static void print_summary(struct admin_backup_task *task, const char *snapshot)
         backup_manifests_report_legacy(&task->job, BACKUP_TARGET) > 0)
         admin_backup_task_print(
             task,
-            "Warning: Distribution 3 cannot serve the legacy images; see \"Move to Distribution 3\" in regha-legacy(7)");
+            "Warning: Distribution 3 cannot serve the legacy images; see \"Move to Distribution 3\" in regha-operate(7)");
     if (job->inventory.damaged_count > 0)
         admin_backup_task_print(
             task, "Warning: this snapshot lacks images that were damaged when it was written");

@@ -93,7 +93,7 @@ static int format_config(const struct writer *writer, const struct admin_cache_p
     const struct admin_target *first = writer->first;
     const struct admin_cache_request *request = writer->request;
     char helper[PATH_MAX] = "", address[16], realms[sizeof(request->token_server) + 4];
-    int r = process_find_program("", "cache-login", helper, writer->err);
+    int r = process_find_program("", REGISTRY_UPSTREAM_LOGIN_HELPER, helper, writer->err);
 
     snprintf(address, sizeof(address), ":%u", request->port);
     snprintf(realms, sizeof(realms), "['%s']", request->token_server);
@@ -153,7 +153,7 @@ static void write_login(struct writer *writer)
     }
     json_object_object_add(login, "Username", json_object_new_string(writer->request->user));
     json_object_object_add(login, "Secret", json_object_new_string(writer->request->password));
-    pass_file(writer, BUNDLE_UPSTREAM_LOGIN_VARIABLE "=", "upstream.json",
+    pass_file(writer, REGISTRY_UPSTREAM_LOGIN_VARIABLE "=", "upstream.json",
               json_object_to_json_string_ext(login, JSON_C_TO_STRING_NOSLASHESCAPE));
     json_object_put(login);
 }

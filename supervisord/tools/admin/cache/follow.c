@@ -6,7 +6,6 @@
 #include "base/cleanup.h"
 #include "base/strbuf.h"
 #include "base/string_list.h"
-#include "supervisord/bundle/upstream.h"
 #include "supervisord/distribution/yaml_edit.h"
 #include "supervisord/tools/admin/cache/place.h"
 
@@ -107,19 +106,6 @@ int admin_cache_follow_update(const struct admin_cache_follow *follow, FILE *out
     return r;
 }
 
-static int check_access(const struct settings_registry *cache, struct err *err)
-{
-    if (!cache->is_open || cache->may_be_open || cache->allowed_networks.is_set)
-        return 0;
-    STRING_LIST_FOR_EACH (variable, cache->environment, cache->environment_bytes)
-        if (string_has_prefix(variable, BUNDLE_UPSTREAM_LOGIN_VARIABLE "="))
-            return err_set(
-                err, EPERM,
-                "anyone could pull with the upstream login of cache \"%s\"; give it users or allowed_networks, or set require_login = false",
-                cache->params.name);
-    return 0;
-}
-
 int admin_cache_follow_check(const struct admin_snapshot *files, const struct settings *settings,
                              struct err *err)
 {
@@ -135,8 +121,6 @@ int admin_cache_follow_check(const struct admin_snapshot *files, const struct se
         r = admin_stage_parse_storage(files, params, &info, &storage, err);
         if (r == 0)
             r = admin_cache_place_check_overlap(files, settings, params->name, &storage, err);
-        if (r == 0)
-            r = check_access(&settings->registries[i], err);
     }
     return r;
 }

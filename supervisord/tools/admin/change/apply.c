@@ -53,16 +53,15 @@ static int apply_edits(struct admin_call *call, const char *registry, struct err
     if (r == 0 && registry)
         r = admin_target_open(change, registry, &target, err);
     /* An edit may have changed the VIPs, which the own CA's certificate must list. */
-    if (r == 0 && change->is_shared)
+    if (r == 0)
         r = admin_certificate_renew_due(change, false, err);
     if (r >= 0)
-        r = admin_clients_check_edits(call, &change->files,
-                                      change->is_shared ? &change->base : NULL, err);
+        r = admin_clients_check_edits(call, &change->files, &change->base, err);
     if (r == 0) {
         change->client_trial_mode = ADMIN_CHECK_TRIAL_ROLL_BACK;
         r = admin_change_commit(change, err);
     }
-    if (r == 0 && change->is_shared)
+    if (r == 0)
         r = report_result(call, err);
     admin_change_free(change);
     return r;

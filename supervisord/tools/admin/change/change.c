@@ -12,6 +12,7 @@
 #include "supervisord/tools/admin/cache/follow.h"
 #include "supervisord/tools/admin/cache/upstream.h"
 #include "supervisord/tools/admin/change/local.h"
+#include "supervisord/tools/admin/check/intent.h"
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/backup_reach.h"
 #include "supervisord/tools/admin/config/clients.h"
@@ -157,7 +158,9 @@ int admin_change_take_local_edits(struct admin_change *change, struct err *err)
     if (!change->settings)
         return err_set(err, ENOENT, ADMIN_REGHA_CONF " does not exist");
     if (!change->is_shared)
-        return 0;
+        return err_set(
+            err, EPERM,
+            "this command needs a shared configuration; create it with `reghactl setup --shared-config`, or copy the files to all nodes and run `systemctl reload reghad` on each");
     admin_state_print_saved_edits(change->state);
     change->files.count = 0;
     const int r =
@@ -255,9 +258,21 @@ static bool has_proxy_rules(const struct settings *settings)
 }
 
 /* `settings` must be validated ones, because only those reflect config.yml. */
-static bool has_unused_proxy_rules(const struct settings *settings)
+static int check_rules_still_apply(const struct admin_change *change,
+                                   const struct settings *settings, struct err *err)
 {
-    return has_proxy_rules(settings) && !settings->registries[0].has_node_proxy;
+    const struct admin_file *rules = admin_snapshot_find(&change->files, ADMIN_PROXY_RULES);
+    struct registry_config_info former;
+
+    if (!rules || !has_proxy_rules(settings) || settings->registries[0].has_node_proxy ||
+        !admin_check_intent_may_control_access(rules->data) ||
+        admin_stage_parse_registry(&change->base, &settings->registries[0].params, &former, err) <
+            0 ||
+        !former.has_node_proxy)
+        return 0;
+    return err_set(
+        err, EPERM,
+        "without the node proxy, the clients that the nginx rules refuse would be admitted; first run `reghactl proxy rules --off`");
 }
 
 /* Rules that nginx has not tested could close port 443 on all nodes. */
@@ -398,8 +413,7 @@ static int run_local_trial(const struct admin_change *change,
     CLEANUP(admin_check_trial_fini) struct admin_check_trial trial = {.call = change->call};
 
     begin_client_trial(change, &trial);
-    const int r = change->has_local_edits ? admin_local_apply_edits(local, err)
-                                          : admin_local_commit(local, err);
+    const int r = admin_local_commit(local, err);
     return r != 0 ? r : warn_about_clients(&trial, err);
 }
 
@@ -472,24 +486,19 @@ int admin_change_commit(struct admin_change *change, struct err *err)
         r = admin_apr1_check_run(call, &change->base, &change->files, settings, err);
     if (r == 0)
         r = check_proxy_rules(change, settings, err);
+    if (r == 0)
+        r = check_rules_still_apply(change, settings, err);
     if (r < 0)
         return r;
     for (size_t i = 0; i < settings->registry_count; i++)
         admin_form_check_warn(&change->files, &settings->registries[i], call->out);
-    if (has_unused_proxy_rules(settings))
-        fputs("Warning: the cluster's nginx rules do not apply while the node proxy is off\n",
-              call->out);
     if (change->has_local_edits) {
-        const struct settings *former = change->is_shared ? change->settings : NULL;
-
-        admin_protections_warn_about_losses(settings, former);
-        admin_backup_reach_print(settings, former, call->out);
+        admin_protections_warn_about_losses(settings, change->settings);
+        admin_backup_reach_print(settings, change->settings, call->out);
     }
     if (change->is_shared)
         return commit_shared(change, settings, err);
     const struct admin_local_change local = {call, &change->base, &change->files, settings};
-    if (change->has_local_edits)
-        return run_local_trial(change, &local, err);
     if (!admin_snapshot_differs(&change->base, &change->files, ""))
         return 0;
     r = admin_local_check_stays_closed(settings, err);

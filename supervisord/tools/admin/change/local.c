@@ -2,12 +2,8 @@
 #include "supervisord/tools/admin/change/local.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <unistd.h>
 
-#include <json.h>
-
-#include "base/cleanup.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/trial.h"
@@ -80,41 +76,16 @@ static void wait_for_quorum(const struct settings *settings)
         admin_daemon_pause();
 }
 
-/* Each publication increases this sum. It is 0 if reghad does not answer. */
-static uint64_t sum_generations(const struct settings *settings)
-{
-    CLEANUP(cleanup_free_string) char *output = NULL;
-    struct err ignored_err;
-    uint64_t sum = 0;
-
-    if (admin_daemon_command(settings, &output, &ignored_err, "-j show bundle") < 0)
-        return 0;
-    struct json_object *rows = json_tokener_parse(output);
-    const size_t count =
-        json_object_is_type(rows, json_type_array) ? json_object_array_length(rows) : 0;
-    for (size_t i = 0; i < count; i++) {
-        struct json_object *row = json_object_array_get_idx(rows, i);
-
-        sum += (uint64_t)json_object_get_int64(json_object_object_get(row, "generation"));
-    }
-    json_object_put(rows);
-    return sum;
-}
-
 static int publish_bundles(const struct admin_local_change *change, struct err *err)
 {
     const struct settings *settings = change->settings;
     int r = 0;
 
     wait_for_quorum(settings);
-    const uint64_t sum_before = sum_generations(settings);
     for (size_t i = 0; r == 0 && i < settings->registry_count; i++)
         r = admin_daemon_command(settings, NULL, err, "bundle retry %s",
                                  settings->registries[i].params.name);
-    if (r == 0)
-        r = admin_trial_wait(settings, "bundle admin outcome", err);
-    change->call->is_changed |= sum_generations(settings) > sum_before;
-    return r;
+    return r < 0 ? r : admin_trial_wait(settings, "bundle admin outcome", err);
 }
 
 static void print_files_to_copy(const struct admin_local_change *change)
@@ -167,57 +138,5 @@ int admin_local_commit(const struct admin_local_change *change, struct err *err)
         restore_files(change, have_secrets_changed);
     else
         print_files_to_copy(change);
-    return r;
-}
-
-static void print_bundle_differences(const struct admin_local_change *change)
-{
-    struct err ignored_err; /* The publication reports a registry whose files are unreadable. */
-
-    for (size_t i = 0; i < change->settings->registry_count; i++) {
-        char *output = NULL;
-
-        if (admin_daemon_command(change->settings, &output, &ignored_err, "bundle diff %s",
-                                 change->settings->registries[i].params.name) == 0)
-            fputs(output, change->call->out);
-        free(output);
-    }
-}
-
-/* A publication replicates the bundles, but changes no file of another node. */
-static void print_nodes_to_update(const struct admin_local_change *change)
-{
-    const struct settings *settings = change->settings;
-    FILE *out = change->call->out;
-    const char *separator = "";
-
-    if (settings->registry_count > 0)
-        fputs("The registry's configuration is published to all nodes.\n", out);
-    fputs("The cluster has no shared configuration, so the other nodes keep their old files.\n"
-          "Copy the edited files to ",
-          out);
-    for (size_t i = 0; i < settings->node_count; i++) {
-        if ((int)i == settings->self_index)
-            continue;
-        fprintf(out, "%s%s", separator, settings->nodes[i].name);
-        separator = ", ";
-    }
-    fputs(", and run `systemctl reload reghad` there.\n", out);
-}
-
-int admin_local_apply_edits(const struct admin_local_change *change, struct err *err)
-{
-    print_bundle_differences(change);
-    /* reghad or a registry may run with other files than those on disk. */
-    change->call->is_changed |= admin_daemon_is_true(change->settings, "bundle admin outdated %u",
-                                                     (unsigned)change->settings->config_text_hash);
-    if (change->call->is_dry_run)
-        return 0;
-    int r = admin_daemon_reload(change->settings, false, err);
-
-    if (r == 0)
-        r = publish_bundles(change, err);
-    if (r == 0 && change->settings->node_count > 1)
-        print_nodes_to_update(change);
     return r;
 }

@@ -25,7 +25,4 @@ int admin_local_check_stays_closed(const struct settings *settings, struct err *
  */
 int admin_local_commit(const struct admin_local_change *change, struct err *err);
 
-/* Reloads reghad and publishes the files as they are on disk. */
-int admin_local_apply_edits(const struct admin_local_change *change, struct err *err);
-
 #endif

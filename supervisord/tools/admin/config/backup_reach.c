@@ -12,7 +12,7 @@
 
 static bool is_unchanged(const struct settings_registry *registry, const struct settings *former)
 {
-    for (size_t i = 0; former && i < former->registry_count; i++) {
+    for (size_t i = 0; i < former->registry_count; i++) {
         const struct settings_backup *backup = &former->registries[i].backup;
 
         if (strcmp(former->registries[i].params.name, registry->params.name) == 0)

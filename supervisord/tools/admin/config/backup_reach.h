@@ -7,7 +7,7 @@
 
 #include "supervisord/settings/settings.h"
 
-/* Prints a line for each scheduled backup whose rules differ from `former`, which may be NULL. */
+/* Prints a line for each scheduled backup whose rules differ from `former`. */
 void admin_backup_reach_print(const struct settings *edited, const struct settings *former,
                               FILE *out);
 

@@ -54,48 +54,22 @@ static int check_listener(const struct edit *edit, const struct registry_config_
     return check_firewalls(edit->settings, open_port, info->port, err);
 }
 
-/*
- * Without a shared configuration, files that lack the login may just predate another node's change.
- * So may a `require_login = false` that reghad already runs with.
- */
-static int check_opening_is_requested(const struct edit *edit,
-                                      const struct settings_registry *registry, struct err *err)
-{
-    const char *name = registry->params.name;
-
-    if (edit->shared || edit->settings->node_count == 1)
-        return 0;
-    if (registry->may_be_open &&
-        (edit->call->is_forced ||
-         admin_daemon_is_true(edit->settings, "bundle admin expects-login %s", name)))
-        return 0;
-    return err_set(err, EPERM,
-                   "registry %s requires a login, but this node's files would turn the login off; "
-                   "copy the files from the node that turned it on, or %s to open the registry",
-                   name, registry->may_be_open ? "use --force" : "set require_login = false");
-}
-
 static int check_registry(const struct edit *edit, const struct settings_registry *registry,
                           struct err *err)
 {
     const struct registry_params *params = &registry->params;
     struct registry_config_info info, old;
-    const bool has_old = edit->shared && admin_snapshot_find(edit->shared, params->config_path) &&
+    const bool has_old = admin_snapshot_find(edit->shared, params->config_path) &&
                          admin_stage_parse_registry(edit->shared, params, &old, err) == 0;
 
     if (admin_stage_parse_registry(edit->files, params, &info, err) < 0)
         return -EINVAL;
-    if (info.is_open &&
-        (has_old ? !old.is_open
-                 : admin_daemon_is_true(edit->settings, "bundle admin closed %s", params->name))) {
-        if (info.has_ignored_login)
-            return err_set(err, EPERM, "%s " REGISTRY_YAML_IGNORED_LOGIN_TEXT, params->config_path);
-        if (check_opening_is_requested(edit, registry, err) < 0)
-            return -EPERM;
+    if (info.has_ignored_login && has_old && !old.is_open)
+        return err_set(err, EPERM, "%s " REGISTRY_YAML_IGNORED_LOGIN_TEXT, params->config_path);
+    if (info.is_open && has_old && !old.is_open)
         fprintf(stderr,
                 "Warning: %s turns the login off, so anyone can pull, push and delete images\n",
                 params->config_path);
-    }
     return check_listener(edit, &info, has_old ? old.port : (uint16_t)edit->settings->cluster.port,
                           err);
 }
@@ -105,8 +79,7 @@ static const char *find_vip_problem(const struct edit *edit, const struct networ
 {
     char interface[IFNAMSIZ];
     /* Otherwise a router that already has the new VIP may be the one that answers. */
-    const bool is_first_router =
-        (edit->shared || edit->settings->node_count == 1) && router->foreign_router_count == 0;
+    const bool is_first_router = router->foreign_router_count == 0;
 
     if (networks_find_interface_by_prefix(networks, vip, interface) < 0)
         return "is not in any subnet of this machine";

@@ -11,9 +11,9 @@
 #include "supervisord/tools/admin/config/snapshot.h"
 
 /*
- * Warns if `files` turn the login off, and refuses that if they are wrong or may be stale. Unless the
+ * Warns if `files` turn the login off, and refuses that if it is an error in config.yml. Unless the
  * call is forced, it also refuses a new VIP or listen address that clients cannot reach. `shared` is
- * the cluster's version of the files, or NULL without a shared configuration.
+ * the cluster's version of the files.
  */
 int admin_clients_check_edits(const struct admin_call *call, const struct admin_snapshot *files,
                               const struct admin_snapshot *shared, struct err *err);

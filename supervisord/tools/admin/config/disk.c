@@ -24,6 +24,7 @@
 #include "supervisord/settings/applied.h"
 #include "supervisord/settings/proxy_gate.h"
 #include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/proxy/access.h"
 
 #define COPIES_MAX 100
 #define LOCK_PATH  "/run/regha-admin.lock"
@@ -434,8 +435,9 @@ static int record_proxy_rules(const struct admin_snapshot *files, const struct s
     const bool is_on =
         rules && settings->registry_count > 0 && settings->registries[0].has_proxy_rules;
     const bool is_forced = is_on && admin_snapshot_find(files, ADMIN_PROXY_FORCED);
+    const int r = admin_proxy_access_record(is_on ? rules->data : "", err);
 
-    return proxy_gate_set_wanted(is_on ? rules->data : NULL, is_forced, err);
+    return r < 0 ? r : proxy_gate_set_wanted(is_on ? rules->data : NULL, is_forced, err);
 }
 
 int admin_disk_record_applied(const struct admin_snapshot *files, FILE *out, struct err *err)

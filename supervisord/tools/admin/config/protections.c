@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/tools/admin/config/protections.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/cleanup.h"
 #include "supervisord/settings/model/protection.h"
-#include "supervisord/tools/admin/config/daemon.h"
 
 /* A renamed registry is recognized by its config.yml. */
 static unsigned find_shared_protections(const struct settings *shared,
@@ -25,24 +22,12 @@ static unsigned find_shared_protections(const struct settings *shared,
     return protections;
 }
 
-static unsigned query_running_protections(const struct settings *settings, const char *name)
-{
-    CLEANUP(cleanup_free_string) char *reply = NULL;
-    struct err ignored_err; /* The commit reports a reghad that does not answer. */
-
-    if (admin_daemon_command(settings, &reply, &ignored_err, "bundle admin protections %s", name) <
-        0)
-        return 0;
-    return (unsigned)strtoul(reply, NULL, 10);
-}
-
 void admin_protections_warn_about_losses(const struct settings *edited,
                                          const struct settings *shared)
 {
     for (size_t i = 0; i < edited->registry_count; i++) {
         const struct registry_params *params = &edited->registries[i].params;
-        const unsigned former = shared ? find_shared_protections(shared, params)
-                                       : query_running_protections(edited, params->name);
+        const unsigned former = find_shared_protections(shared, params);
         const unsigned lost = former & ~protection_find_all(&edited->registries[i]);
 
         for (enum protection each = 0; each < PROTECTION_COUNT; each++)

@@ -5,7 +5,7 @@
 
 #include "supervisord/settings/settings.h"
 
-/* Compares `edited` with the cluster's settings `shared`, or if that is NULL, with reghad's. */
+/* Compares `edited` with the cluster's settings `shared`. */
 void admin_protections_warn_about_losses(const struct settings *edited,
                                          const struct settings *shared);
 

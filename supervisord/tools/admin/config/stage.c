@@ -139,15 +139,6 @@ static int read_password(void *owner, const char *path,
     return stage->disk_ops.read_password(owner, map_path(stage, path, buffer), password, err);
 }
 
-static void read_takeover_node(void *owner, struct settings_registry *registry)
-{
-    char buffer[PATH_MAX];
-
-    (void)host_read_takeover_node(
-        map_path(host_get_user_data(owner), CLUSTER_STATE_TAKEOVER_PATH, buffer),
-        registry->takeover_node);
-}
-
 static int check_credential_file(void *owner, const char *name, struct err *err)
 {
     const struct stage *stage = host_get_user_data(owner);
@@ -197,7 +188,6 @@ static struct settings_host_ops get_callbacks(const struct stage *stage, bool is
     ops.get_registry_error = get_registry_error;
     ops.read_cluster_key = ops.read_http_secret = read_cluster_key;
     ops.read_password = read_password;
-    ops.read_takeover_node = read_takeover_node;
     ops.check_credential_file = is_full_check ? check_credential_file : NULL;
     ops.check_file_readable = is_full_check ? check_file_readable : NULL;
     ops.check_executable = check_executable;

@@ -12,6 +12,7 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/migration/config.h"
 #include "supervisord/tools/admin/nodes/invite.h"
 #include "supervisord/tools/admin/nodes/join_file.h"
 #include "supervisord/tools/admin/nodes/ticket.h"
@@ -49,10 +50,8 @@ static int collect_files(struct admin_snapshot *files, struct arena *arena, stru
 {
     char *bytes;
     size_t length;
-
-    if (!admin_shared_is_enabled())
-        return admin_disk_read_used(files, arena, stderr, err);
     const int r = admin_shared_export(&bytes, &length, err);
+
     return r < 0 ? r : put_shared_entry(files, arena, bytes, length, err);
 }
 
@@ -144,8 +143,10 @@ static int check_if_installed(struct admin_join *join, struct err *err)
 
 static int parse_files(struct admin_join *join, struct err *err)
 {
-    const int r = unpack_shared_entry(join, err);
+    int r = unpack_shared_entry(join, err);
 
+    if (r == 0 && !join->shared)
+        r = admin_migration_config_convert(&join->files, join->arena, err);
     return r < 0 ? r : admin_stage_parse(&join->files, stderr, &join->settings, err);
 }
 
@@ -319,39 +320,4 @@ void admin_join_finish(const struct admin_join *join, FILE *out)
         admin_ticket_revoke_at(&join->token_server, (uint16_t)settings->cluster.port, self, self);
     if (r < 0)
         fprintf(out, "Warning: the token stays valid until it expires: %s\n", strerror(-r));
-}
-
-/* Writing a join file. */
-
-static int write_join_file(const char *path, const struct admin_snapshot *files, struct err *err)
-{
-    const char *sudo_uid = getenv("SUDO_UID");
-    const struct file_replace_params params = {
-        .path = path,
-        .mode = 0600,
-        .flags = FILE_REPLACE_SET_OWNER | FILE_SAVE_MAKE_PARENTS,
-        .owner = sudo_uid ? (uid_t)strtoul(sudo_uid, NULL, 10) : geteuid(),
-        .group = getegid()};
-    char *text = NULL;
-    size_t length = 0;
-    FILE *stream = open_memstream(&text, &length);
-
-    if (stream)
-        admin_join_file_format(files, stream);
-    const int r = stream && fclose(stream) == 0 ? file_save_bytes(&params, text, length, err)
-                                                : err_set(err, ENOMEM, "out of memory");
-    request_crypto_wipe_and_free(text, length);
-    return r;
-}
-
-int admin_join_write_file(const char *path, struct err *err)
-{
-    struct admin_snapshot files = {.count = 0};
-    struct arena *arena = arena_new();
-    int r = arena ? collect_files(&files, arena, err) : err_set(err, ENOMEM, "out of memory");
-
-    if (r == 0)
-        r = write_join_file(path, &files, err);
-    arena_free(arena);
-    return r;
 }

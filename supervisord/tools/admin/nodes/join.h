@@ -45,7 +45,4 @@ int admin_join_install(const struct admin_join *join, struct admin_call *call, s
 /* Call when the join is complete. The token, if there was one, then no longer works for this node. */
 void admin_join_finish(const struct admin_join *join, FILE *out);
 
-/* Writes a join file with this node's configuration. The user who ran sudo owns it. */
-int admin_join_write_file(const char *path, struct err *err);
-
 #endif

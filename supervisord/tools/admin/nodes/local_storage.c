@@ -7,7 +7,6 @@
 
 #include "base/macro.h"
 #include "base/os/mount.h"
-#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/garage/files.h"
 
@@ -35,8 +34,7 @@ int admin_local_storage_check_growth(const struct settings *settings, struct err
         !settings->registries[0].is_load_balanced)
         return 0;
     /* A move is prepared, for which the new node waits. */
-    if (admin_garage_files_get_directory(settings) ||
-        cluster_state_is(&settings->registries[0], CLI_STATE_TAKEOVER))
+    if (admin_garage_files_get_directory(settings))
         return 0;
     if (admin_stage_parse_registry(&no_files, &settings->registries[0].params, &info,
                                    &ignored_err) < 0 ||

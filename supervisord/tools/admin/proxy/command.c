@@ -2,7 +2,6 @@
 #include "supervisord/tools/admin/proxy/command.h"
 
 #include <errno.h>
-#include <glob.h>
 #include <inttypes.h>
 
 #include "base/cleanup.h"
@@ -15,12 +14,12 @@
 #include "supervisord/tools/admin/check/intent.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/nodes/states.h"
+#include "supervisord/tools/admin/proxy/access.h"
 #include "supervisord/tools/admin/proxy/image.h"
 #include "supervisord/tools/admin/proxy/nginx.h"
 #include "supervisord/tools/admin/proxy/tree.h"
 
-#define RULES_BYTES_MAX       ((size_t)64 * 1024)
-#define LOCAL_RULES_BYTES_MAX ((size_t)16 * 1024 * 1024)
+#define RULES_BYTES_MAX ((size_t)64 * 1024)
 /* Leaves time to undo a change before a node stops serving. */
 #define WAIT_NS (PROXY_GATE_GRACE_S / 2 * NS_PER_S)
 
@@ -166,34 +165,6 @@ static int undo_rules(struct admin_call *call, const struct admin_proxy_config *
     return -EINVAL;
 }
 
-static void warn_about_bypass(const struct registry_config_info *info, FILE *out)
-{
-    if (info->host[0] != '\0' && registry_endpoint_is_loopback(info->host))
-        return;
-    fprintf(
-        out,
-        "Warning: clients can bypass these rules on ports %u and %u, unless a firewall admits only the nodes there\n",
-        info->port, info->issuer_port);
-}
-
-/* nginx takes the first `allow` or `deny` that matches, and reads the cluster's rules first. */
-static void warn_about_local_denials(FILE *out)
-{
-    glob_t paths = {.gl_pathc = 0};
-
-    (void)glob(NODE_PROXY_LOCAL_RULES_DIR "/*.conf", 0, NULL, &paths);
-    for (size_t i = 0; i < paths.gl_pathc; i++) {
-        CLEANUP(file_free) struct file file = {.bytes = NULL};
-        struct err ignored_err;
-
-        if (file_read(paths.gl_pathv[i], LOCAL_RULES_BYTES_MAX, &file, &ignored_err) == 0 &&
-            strstr(file.bytes, "deny"))
-            fprintf(out, "Warning: an `allow` in these rules overrides a `deny` in %s\n",
-                    paths.gl_pathv[i]);
-    }
-    globfree(&paths);
-}
-
 int admin_proxy_command_rules(struct admin_call *call, struct err *err)
 {
     CLEANUP(admin_proxy_free_config) struct admin_proxy_config config = {.state = NULL};
@@ -208,6 +179,8 @@ int admin_proxy_command_rules(struct admin_call *call, struct err *err)
 
     if (r == 0 && path)
         r = read_rules(path, call->is_forced, &file, &rules.to, err);
+    if (r == 0 && !call->is_forced)
+        r = admin_proxy_access_check_local_denials(rules.to, err);
     if (r < 0)
         return r;
     if (rules.is_forced)
@@ -226,10 +199,10 @@ int admin_proxy_command_rules(struct admin_call *call, struct err *err)
     r = run_change(call, &config, commit_rules, &rules, err);
     if (r < 0)
         return r;
-    if (path)
-        warn_about_bypass(&config.info, call->out);
-    if (strstr(rules.to, "allow"))
-        warn_about_local_denials(call->out);
+    if (admin_check_intent_may_control_access(rules.to))
+        fprintf(call->out,
+                "These rules can refuse clients, so only the nodes reach ports %u and %u.\n",
+                config.info.port, config.info.issuer_port);
     if (call->is_dry_run)
         return 0;
     r = wait_for_nodes(&config, "rules", rules.to, err);

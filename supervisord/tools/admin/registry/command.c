@@ -12,7 +12,7 @@
 #include "supervisord/tools/backup/manifests.h"
 #include "supervisord/tools/backup/scan.h"
 
-#define GUIDE "\"Move to Distribution 3\" in regha-legacy(7)"
+#define GUIDE "\"Move to Distribution 3\" in regha-operate(7)"
 
 struct request {
     const struct registry_version *version;

@@ -10,15 +10,29 @@
 #include "supervisord/settings/managed_store.h"
 #include "supervisord/tools/admin/config/stage.h"
 
-#define VERSION_3_COMMAND                                                                          \
-    "( \"" REGISTRY_VERSION_3_PROGRAM "\", \"serve\", \"" REGISTRY_BUNDLE_CONFIG_PATH "\" )"
+const char *admin_registry_program_find(int major_version)
+{
+    const char *const *programs = registry_version_get(major_version)->programs;
+
+    for (const char *const *path = programs; *path; path++)
+        if (access(*path, X_OK) == 0)
+            return *path;
+    return programs[0];
+}
 
 bool admin_registry_program_is_installed(int major_version)
 {
-    for (const char *const *path = registry_version_get(major_version)->programs; *path; path++)
-        if (access(*path, X_OK) == 0)
-            return registry_binary_detect_major_version(*path) == major_version;
-    return false;
+    return registry_binary_detect_major_version(admin_registry_program_find(major_version)) ==
+           major_version;
+}
+
+struct admin_registry_program_command admin_registry_program_format_command(const char *program)
+{
+    struct admin_registry_program_command command;
+
+    snprintf(command.text, sizeof(command.text),
+             "( \"%s\", \"serve\", \"" REGISTRY_BUNDLE_CONFIG_PATH "\" )", program);
+    return command;
 }
 
 int admin_registry_program_get_version(const struct settings_registry *registry)
@@ -75,9 +89,9 @@ static int adapt_download_memory(const struct admin_target *target, int major_ve
 int admin_registry_program_select(struct admin_target *target, int major_version, struct err *err)
 {
     char name[REGISTRY_NAME_BYTES];
-    /* Version 2 is the key's default. */
-    int r = admin_target_set_conf(target, "command", major_version == 3 ? VERSION_3_COMMAND : NULL,
-                                  err);
+    const char *program = admin_registry_program_find(major_version);
+    int r = admin_target_set_conf(target, "command",
+                                  admin_registry_program_format_command(program).text, err);
 
     if (r >= 0)
         r = adapt_download_memory(target, major_version, err);

@@ -20,6 +20,16 @@
 /* Whether this node has the program that admin_registry_program_select() would select. */
 bool admin_registry_program_is_installed(int major_version);
 
+/* Returns the version's installed program, or else the path at which its package installs it. */
+const char *admin_registry_program_find(int major_version);
+
+struct admin_registry_program_command {
+    char text[128];
+};
+
+/* Returns the value of `registries.command` for one of the programs in registry_version.h. */
+struct admin_registry_program_command admin_registry_program_format_command(const char *program);
+
 /*
  * Returns the major version that a registry is configured for, even if this node lacks the program.
  * Returns 0 for a command that regha cannot replace, such as a container's.

@@ -32,9 +32,9 @@ static int open_context(struct admin_call *call, struct context *context, struct
     if (r < 0)
         return r;
     if (!context->change->is_shared)
-        return err_set(err, EPERM,
-                       "only a shared configuration has revisions; use reghactl bundle history, "
-                       "or run reghactl setup --shared-config");
+        return err_set(
+            err, EPERM,
+            "only a shared configuration has revisions; run reghactl setup --shared-config");
     return admin_archive_load(&context->archive,
                               admin_generation_get_proven(&context->change->state->generation),
                               call->out, err);

@@ -99,7 +99,7 @@ static const struct admin_file *find_outside_file(const struct admin_snapshot *f
 }
 
 /* certbot renews a certificate by pointing the links in live/ at new files in archive/. */
-bool admin_edits_is_renewed_by_certbot(const char *path)
+static bool is_renewed_by_certbot(const char *path)
 {
     CLEANUP(cleanup_free_string) char *target = path[0] == '/' ? realpath(path, NULL) : NULL;
 
@@ -111,7 +111,7 @@ bool admin_edits_is_renewed_by_certbot(const char *path)
 static int refuse_renewed_files(const struct admin_snapshot *files, struct err *err)
 {
     ADMIN_SNAPSHOT_FOR_EACH (file, files)
-        if (admin_edits_is_renewed_by_certbot(file->path))
+        if (is_renewed_by_certbot(file->path))
             return err_set(
                 err, EPERM,
                 "a copy of %s would miss certbot's renewals; run reghactl certificate install with the "

@@ -13,9 +13,6 @@
 int admin_edits_read(struct admin_snapshot *files, const struct admin_snapshot *base,
                      struct arena *arena, FILE *out, struct err *err);
 
-/* admin_edits_read() refuses such a file. */
-bool admin_edits_is_renewed_by_certbot(const char *path);
-
 /* Replaces the internal entries with the registries' bundles. */
 int admin_edits_build_bundles(struct admin_snapshot *files, struct arena *arena,
                               const struct settings *settings, struct err *err);

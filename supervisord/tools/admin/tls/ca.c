@@ -526,8 +526,7 @@ int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
     if (previous)
         admin_ca_add_certificate_names(&names, previous, false);
     const struct admin_ca_names *permitted = request->may_drop_names ? request->names : &names;
-    const int is_ca_changed =
-        load_ca(ca, request->constrains_new_ca ? permitted : NULL, request->now, &issuer, err);
+    const int is_ca_changed = load_ca(ca, permitted, request->now, &issuer, err);
     if (is_ca_changed < 0)
         return is_ca_changed;
     const struct admin_ca_request effective = {.names = &names, .now = request->now};

@@ -47,8 +47,6 @@ struct admin_ca_request {
     time_t now;
     /* Keep a certificate of this CA that has all names and a third of its lifetime left. */
     bool only_if_due;
-    bool
-        constrains_new_ca; /* A CA that is created now is valid only for the certificate's names. */
     /* Omit the previous certificate's names that the CA does not permit, instead of failing. */
     bool may_drop_names;
     /* If the CA excludes a VIP, issue for the DNS names alone. Renewals then do so too. */
@@ -69,7 +67,6 @@ int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
  */
 int admin_ca_create_token_signer(struct admin_pem_pair *pair, struct err *err);
 
-/* `permitted` is NULL for a CA without constraints. */
 int admin_ca_create(struct admin_pem_pair *ret_ca, const struct admin_ca_names *permitted,
                     time_t now, struct err *err);
 

@@ -187,8 +187,8 @@ static int check_clock(const struct admin_target *target, const struct admin_pem
 
 /* `certificate replace-ca` is no remedy here, because it needs a cluster that serves with the old CA. */
 static int issue_from_new_ca(const struct admin_target *target,
-                             struct admin_certificate_files *files, struct admin_ca_request request,
-                             struct err *err)
+                             struct admin_certificate_files *files,
+                             const struct admin_ca_request *request, struct err *err)
 {
     fputs(
         "Warning: the saved CA is valid only for other names and addresses, so this cluster gets a new one.\n"
@@ -197,8 +197,7 @@ static int issue_from_new_ca(const struct admin_target *target,
     admin_change_remove(target->change, ADMIN_CA_CERTIFICATE_PATH);
     admin_pem_free_pair(&files->ca);
     files->ca = (struct admin_pem_pair){NULL, NULL};
-    request.constrains_new_ca = true;
-    return admin_ca_renew(&files->ca, &files->server, &request, err);
+    return admin_ca_renew(&files->ca, &files->server, request, err);
 }
 
 static bool is_valid_for_a_vip(const struct admin_target *target)
@@ -232,13 +231,12 @@ static int issue_from_own_ca(struct admin_target *target, struct admin_certifica
 {
     struct admin_ca_names names = {.count = 0};
     const bool is_moving = files->is_from_own_ca && is_moving_by_name(target);
-    const struct admin_ca_request request = {
-        .names = &names,
-        .now = time(NULL),
-        .only_if_due = !options->renews_early,
-        .constrains_new_ca = options->constrains_new_ca || target->change->public_name,
-        .may_drop_names = options->replaces_user_certificate,
-        .may_drop_addresses = target->change->has_restored_ca || is_moving};
+    const struct admin_ca_request request = {.names = &names,
+                                             .now = time(NULL),
+                                             .only_if_due = !options->renews_early,
+                                             .may_drop_names = options->replaces_user_certificate,
+                                             .may_drop_addresses =
+                                                 target->change->has_restored_ca || is_moving};
     const struct admin_call *call = target->change->call;
     struct err clock_err;
     /* First, because a renewal changes the CA's dates. */
@@ -251,7 +249,7 @@ static int issue_from_own_ca(struct admin_target *target, struct admin_certifica
     if (r == 0)
         r = admin_ca_renew(&files->ca, &files->server, &request, err);
     if (r == -EPERM && target->change->has_restored_ca)
-        r = issue_from_new_ca(target, files, request, err);
+        r = issue_from_new_ca(target, files, &request, err);
     if (r <= 0)
         return r;
     if (clock_result < 0 && options->is_automatic)
@@ -479,12 +477,9 @@ static int create_next_ca(struct admin_change *change,
                           const struct admin_ca_names *additional_names,
                           struct admin_pem_pair *ret_ca, struct err *err)
 {
-    const struct admin_file *old = admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH);
     struct admin_ca_names permitted = *additional_names;
     int r = 0;
 
-    if (permitted.count == 0 && !admin_ca_is_constrained(old->data))
-        return admin_ca_create(ret_ca, NULL, time(NULL), err);
     for (size_t i = 0; r == 0 && change->settings && i < change->settings->registry_count; i++)
         r = add_names_in_use(change, change->settings->registries[i].params.name, &permitted, err);
     return r < 0 ? r : admin_ca_create(ret_ca, &permitted, time(NULL), err);

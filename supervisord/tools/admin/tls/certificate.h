@@ -31,7 +31,6 @@ struct admin_certificate_options {
         *dns_names; /* The own CA adds these, and a user's certificate must have them. */
     size_t dns_name_count;
     bool renews_early;              /* Issue a certificate even if the present one is not due. */
-    bool constrains_new_ca;         /* A public name in the change implies this. */
     bool is_automatic;              /* A wrong clock postpones the renewal, and is no error. */
     bool replaces_user_certificate; /* Otherwise the own CA leaves a user's certificate alone. */
 };

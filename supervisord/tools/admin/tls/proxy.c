@@ -22,6 +22,7 @@
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/disk.h"
 #include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/proxy/access.h"
 
 #define RULES_HEADER      "Regha-Rules"
 #define CHECK_TIMEOUT_S   10L
@@ -86,7 +87,6 @@ static int update_upstreams(const struct admin_call *call, const struct registry
              "upstream registry { server %s; }\n"
              "upstream registry_pool { server %s; keepalive 16; keepalive_timeout 2s; }\n"
              "upstream issuer { server 127.0.0.1:%u; }\n"
-             "map $request_method $regha_omits_rules { default 1; }\n"
              "map $request_method $regha_upstream {\n"
              "    default registry; GET registry_pool; HEAD registry_pool;\n"
              "}\n",
@@ -107,10 +107,6 @@ static bool needs_ipv6(const struct settings *settings)
     return has_ipv6;
 }
 
-/*
- * After a downgrade, nginx is reloaded with the nginx.conf of 0.4.0, which includes this file but
- * not the rules. It does not clear $regha_omits_rules either, so it refuses all requests.
- */
 static int update_server_block(const struct admin_call *call,
                                const struct admin_proxy_config *config, struct err *err)
 {
@@ -122,10 +118,7 @@ static int update_server_block(const struct admin_call *call,
     if (config->state->settings->registries[0].allowed_networks.is_set)
         strbuf_add(&text, "if (!-f " PROXY_GATE_FILTERED_PATH ") { return 503; }\n");
     if (config->rules[0] != '\0')
-        strbuf_format(&text,
-                      "set $regha_rules %08" PRIx32 ";\n"
-                      "if ($regha_omits_rules) { return 503; }\n",
-                      proxy_report_hash(config->rules));
+        strbuf_format(&text, "set $regha_rules %08" PRIx32 ";\n", proxy_report_hash(config->rules));
     return update_file(call, ADMIN_PROXY_DIR "/ipv6.conf", buffer, err);
 }
 
@@ -172,6 +165,8 @@ static int write_files(const struct admin_call *call, const struct admin_proxy_c
 
     if (r == 0)
         r = update_upstreams(call, &config->info, err);
+    if (r == 0)
+        r = admin_proxy_access_record(config->rules, err);
     /* The rules precede their hash, so that nginx never reports rules that it lacks. */
     if (r == 0)
         r = update_file(call, ADMIN_PROXY_INSTALLED_RULES, config->rules, err);

@@ -121,7 +121,11 @@ int admin_login_store(struct admin_login *login, struct err *err)
                                             ADMIN_ACCESS_ROOT, err);
     if (probe < 0)
         return probe;
+    const bool was_open = target->info.is_open;
     const int config = configure_login(login, path, err);
+    /* Without `require_login = false`, no edit can remove the new login by accident. */
+    if (config > 0 && was_open && !target->registry->requires_login)
+        return admin_target_set_conf(target, "require_login", NULL, err) < 0 ? -EINVAL : 1;
     return config < 0 ? config : users || probe || config;
 }
 

@@ -19,7 +19,6 @@
 #include "supervisord/tools/setup/system/ssh/join.h"
 #include "supervisord/tools/setup/system/terminal/prompt.h"
 
-#define JOIN_PATH           "/run/regha/join" /* Holds secrets; /run is cleared at boot. */
 #define REGISTRY_TIMEOUT_NS (30 * NS_PER_S)
 #define PEER_TIMEOUT_NS     (15 * NS_PER_S)
 
@@ -105,7 +104,7 @@ static int await_registry(struct setup_execution *run, struct err *err)
     char url[SETUP_HTTP_URL_BYTES];
 
     (void)err;
-    run->should_serve = !run->awaits_nodes || facts->choices->is_move_pending;
+    run->should_serve = !run->awaits_nodes;
     if (!run->should_serve)
         return 0;
     setup_http_format_url(&facts->registry, facts->choices->answers.virtual_address, url);
@@ -242,26 +241,6 @@ static int prepare_nodes(struct setup_execution *run, struct err *err)
     return 0;
 }
 
-static int write_join_file(const struct settings *settings, struct admin_call *call,
-                           struct err *err)
-{
-    char address[ADDRESS_TEXT_BYTES];
-    const int r = admin_join_write_file(JOIN_PATH, err);
-
-    if (r < 0)
-        return r;
-    if (call->json)
-        json_object_object_add(call->json, "join_file", json_object_new_string(JOIN_PATH));
-    address_format_host(&settings->nodes[settings->self_index].address, address);
-    fprintf(call->out,
-            "\nOn each of the other nodes, with regha installed, run:\n\n"
-            "  scp %s%s%s:" JOIN_PATH " . && %sreghactl setup --join join\n\n"
-            "That file holds secrets, and is removed when this machine reboots.\n",
-            strchr(address, ':') ? "'[" : "", address, strchr(address, ':') ? "]'" : "",
-            setup_prompt_get_sudo_prefix());
-    return 0;
-}
-
 /* Nodes that run regha must still join if this command has only just shared the configuration. */
 static bool have_all_nodes_joined(const struct setup_execution *run)
 {
@@ -276,13 +255,10 @@ static bool have_all_nodes_joined(const struct setup_execution *run)
     return true;
 }
 
-static void describe_invitation(const struct setup_facts *facts)
+static void describe_invitation(const struct setup_facts *)
 {
-    if (facts->is_shared || facts->choices->enables[SETUP_FEATURE_SHARED_CONFIG])
-        printf("  issue a join token for the other nodes, valid for %d minutes\n",
-               ADMIN_INVITE_LIFETIME_MINUTES);
-    else
-        puts("  write " JOIN_PATH ", with the configuration and secrets for the other nodes");
+    printf("  issue a join token for the other nodes, valid for %d minutes\n",
+           ADMIN_INVITE_LIFETIME_MINUTES);
 }
 
 static int invite_nodes(struct setup_execution *run, struct err *err)
@@ -302,8 +278,7 @@ static int invite_nodes(struct setup_execution *run, struct err *err)
               call.out);
         call.invite = NULL;
     }
-    const int r = admin_shared_is_enabled() ? admin_invite_nodes(&call, NULL, err)
-                                            : write_join_file(run->facts->settings, &call, err);
+    const int r = admin_invite_nodes(&call, NULL, err);
     return fclose(call.out) == 0 ? r : err_set(err, ENOMEM, "out of memory");
 }
 

@@ -19,7 +19,6 @@
 #include "supervisord/tools/setup/actions/action.h"
 #include "supervisord/tools/setup/adopt/adoption.h"
 #include "supervisord/tools/setup/adopt/cutover.h"
-#include "supervisord/tools/setup/adopt/takeover/files.h"
 #include "supervisord/tools/setup/choices/draft/record.h"
 #include "supervisord/tools/setup/model/config.h"
 #include "supervisord/tools/setup/plan/edits.h"
@@ -32,32 +31,12 @@
 
 /* The records. */
 
-static void describe_takeover(const struct setup_facts *facts)
-{
-    puts("  adopt this machine's registry, which stops for some seconds\n"
-         "  keep its images, and copy its configuration to " SETUP_TAKEOVER_FILES_DIR "");
-    if (facts->choices->is_move_pending)
-        puts("  use its storage until all nodes have joined, and then move the images");
-}
-
-static int take_over(struct setup_execution *run, struct err *err)
-{
-    const struct setup_facts *facts = run->facts;
-    const char *node = settings_get_local_node_name(facts->settings);
-    /* After an interrupted takeover, the files in use may no longer be the originals. */
-    int r = setup_takeover_files_are_kept() ? 0 : setup_takeover_files_keep(facts->machine, err);
-
-    if (r == 0)
-        r = setup_takeover_files_write_marker(facts->choices->is_move_pending ? node : NULL, err);
-    return r < 0 ? r : setup_takeover_files_replace_links(facts->settings, err);
-}
-
 /* The answers could not reproduce the operator's own config.yml, and a reset needs systemd. */
 static bool founds_draft(const struct setup_facts *facts)
 {
     return !facts->machine->settings && facts->machine->needs_new_registry_config &&
            facts->choices->enables[SETUP_FEATURE_SHARED_CONFIG] && !facts->choices->adoption &&
-           !setup_step_is_takeover(facts->step) && setup_command_has_systemd();
+           setup_command_has_systemd();
 }
 
 static void describe_answers(const struct setup_facts *facts)
@@ -70,22 +49,20 @@ static void describe_answers(const struct setup_facts *facts)
 static int save_answers(struct setup_execution *run, struct err *err)
 {
     const struct setup_facts *facts = run->facts;
-    int r = facts->machine->is_reghad_running ? 0
-                                              : file_save_text(SETUP_MACHINE_UNFINISHED_PATH, "",
-                                                               0600, FILE_SAVE_MAKE_PARENTS, err);
+    const int r =
+        facts->machine->is_reghad_running
+            ? 0
+            : file_save_text(SETUP_MACHINE_UNFINISHED_PATH, "", 0600, FILE_SAVE_MAKE_PARENTS, err);
 
     if (r < 0)
         return r;
     if (facts->is_new_node)
         setup_adopt_record_remove();
-    if (facts->step != SETUP_STEP_TAKE_OVER &&
-        (facts->machine->join ? facts->is_new_node : !facts->is_configured))
-        r = setup_takeover_files_write_marker(NULL, err);
-    if (r == 0 && founds_draft(facts))
+    if (founds_draft(facts))
         return setup_record_save(facts->choices, err);
-    if (r == 0 && (!facts->machine->settings || facts->machine->join))
+    if (!facts->machine->settings || facts->machine->join)
         setup_record_remove();
-    return r;
+    return 0;
 }
 
 static int begin_adoption(struct setup_execution *run, struct err *err)
@@ -212,10 +189,6 @@ static int write_files(struct setup_execution *run, struct err *err)
 static void describe_files_undo(const struct setup_reset *reset)
 {
     printf("  move this node's configuration, users and keys to %s\n", reset->target);
-    if (reset->undoes_adoption)
-        puts("  put back the adopted registry's files and users from " SETUP_TAKEOVER_FILES_DIR
-             ",\n"
-             "    which undoes all later changes of the users, the login and TLS");
 }
 
 /* regha.conf is left for the end. A corrected draft keeps its firewall rules, and their record. */
@@ -260,13 +233,6 @@ static int disown_garage(struct err *err)
     return 0;
 }
 
-static int move_registry_file(const struct setup_reset *reset, const char *path, struct err *err)
-{
-    const int r = setup_aside_move(reset->target, path, err);
-
-    return r == 0 && reset->undoes_adoption ? setup_takeover_files_put_back(path, err) : r;
-}
-
 /* A new setup would adopt these files. It reads no config.yml at another path. */
 static int move_registry_files(const struct setup_reset *reset, struct err *err)
 {
@@ -275,13 +241,10 @@ static int move_registry_files(const struct setup_reset *reset, struct err *err)
     char path[PATH_MAX];
     int r = 0;
 
-    if (reset->undoes_adoption && setup_takeover_files_find_users(path) &&
-        strcmp(path, SETUP_CONFIG_REGISTRY_DIR "/htpasswd") != 0)
-        r = move_registry_file(reset, path, err);
     for (size_t i = 0; r == 0 && i < ARRAY_SIZE(names); i++) {
         r = setup_aside_join_path(path, SETUP_CONFIG_REGISTRY_DIR, names[i], err);
         if (r == 0)
-            r = move_registry_file(reset, path, err);
+            r = setup_aside_move(reset->target, path, err);
     }
     return r;
 }
@@ -329,9 +292,7 @@ static int move_files_aside(const struct setup_reset *reset, struct err *err)
         r = clear_runtime_files(err);
     if (r == 0)
         r = restore_system(err);
-    if (r == 0)
-        r = setup_aside_move(reset->target, ADMIN_REGHA_CONF, err);
-    return r < 0 ? r : setup_takeover_files_mark_reset(err);
+    return r < 0 ? r : setup_aside_move(reset->target, ADMIN_REGHA_CONF, err);
 }
 
 static void describe_remaining_files(const struct setup_reset *reset)
@@ -342,7 +303,7 @@ static void describe_remaining_files(const struct setup_reset *reset)
         if (strcmp(path, SETUP_CONFIG_REGISTRY_PATH) != 0 && access(path, F_OK) == 0)
             printf("  %s, and the files that it names\n", path);
     }
-    if (reset->uses_registry_dir && !reset->undoes_adoption)
+    if (reset->uses_registry_dir)
         puts("  any " SETUP_CONFIG_REGISTRY_UNIT
              " disabled, and without " SETUP_CONFIG_REGISTRY_PATH);
 }
@@ -437,8 +398,6 @@ static int share_config(struct setup_execution *run, struct err *err)
 }
 
 const struct setup_action_type setup_actions_for_files[SETUP_ACTION_COUNT] = {
-    [SETUP_ACTION_TAKE_OVER] = {"take-over", .describe = describe_takeover, .is_always_shown = true,
-                                .execute = take_over},
     [SETUP_ACTION_SAVE_ANSWERS] = {"save-answers", .describe = describe_answers,
                                    .execute = save_answers},
     [SETUP_ACTION_BEGIN_ADOPTION] =

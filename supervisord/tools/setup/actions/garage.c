@@ -162,7 +162,7 @@ static int join_layout(struct setup_execution *run, struct err *err)
     struct setup_garage_server *server = &run->facts->garage;
     const bool is_recovery = server->files.record.is_recovery;
 
-    if (setup_step_is_move(run->facts->step) && print_missing_servers(run->facts->settings))
+    if (run->facts->step == SETUP_STEP_MOVE && print_missing_servers(run->facts->settings))
         return 0;
     int r = admin_garage_update_run(run->call, NULL, err);
     if (r < 0)

@@ -136,9 +136,7 @@ int setup_adoption_prepare(struct setup_adoption *adoption, struct setup_machine
     choices->certificate_path = uses_tls ? access->certificate_path : NULL;
     choices->private_key_path = uses_tls ? access->key_path : NULL;
     choices->enables[SETUP_FEATURE_TLS] = uses_tls;
-    choices->enables[SETUP_FEATURE_SHARED_CONFIG] = choices->enables[SETUP_FEATURE_UNDO] = true;
-    choices->enables[SETUP_FEATURE_LOGIN_GUARD] =
-        access->users.list.count > 0 || access->users.has_token_server;
+    choices->enables[SETUP_FEATURE_SHARED_CONFIG] = true;
     choices->enables[SETUP_FEATURE_ROLES] = access->users.uses_roles;
     complete_record(adoption);
     return 0;

@@ -198,7 +198,7 @@ static int run_move_check(struct admin_backup_task *task)
     return 0;
 }
 
-void setup_adopt_images_warn_before_move(const struct backup_location *location)
+void setup_adopt_images_warn_before_move(void)
 {
     struct admin_call call = {.out = stdout};
     struct err err;
@@ -206,10 +206,9 @@ void setup_adopt_images_warn_before_move(const struct backup_location *location)
     struct admin_backup_task task = {.call = &call, .err = &err, .lists_only_damage = true};
 
     /* The move itself reports these failures. */
-    if (!location &&
-        (admin_backup_task_load(&task) < 0 || admin_backup_task_locate_store(&task) < 0))
+    if (admin_backup_task_load(&task) < 0 || admin_backup_task_locate_store(&task) < 0)
         return;
-    task.backup = location ? *location : task.store.location;
+    task.backup = task.store.location;
     if (admin_backup_task_run(&task, NULL, run_move_check) < 0)
         fprintf(stderr, "Warning: the move would fail: %s.\n", err.text);
 }

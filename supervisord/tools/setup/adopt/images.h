@@ -30,8 +30,8 @@ struct setup_adopt_images_summary {
 int setup_adopt_images_check(const struct setup_adopt_images *images,
                              struct setup_adopt_images_summary *ret_summary, struct err *err);
 
-/* The same check for a storage that a later step will move. NULL selects the cluster's own. */
-void setup_adopt_images_warn_before_move(const struct backup_location *location);
+/* The same check for the cluster's own storage, which a later step will move. */
+void setup_adopt_images_warn_before_move(void);
 
 int setup_adopt_images_import(const struct setup_adopt_images *images, struct err *err);
 

@@ -46,8 +46,6 @@ static enum setup_request get_request(const struct cli_line *line)
         return SETUP_REQUEST_RESTORE;
     if (cli_line_has(line, "--move") || is_command(line, "store move"))
         return SETUP_REQUEST_MOVE;
-    if (cli_line_has(line, "--adopt"))
-        return SETUP_REQUEST_TAKE_OVER;
     if (is_command(line, "adopt"))
         return SETUP_REQUEST_ADOPT;
     return is_command(line, "reset") ? SETUP_REQUEST_RESET : SETUP_REQUEST_SET_UP;
@@ -80,7 +78,10 @@ static struct setup_options get_options(const struct cli_line *line)
         .given.selects_recommended = cli_line_has(line, "--recommended"),
         .given.enables[SETUP_FEATURE_SHARED_CONFIG] = cli_line_has(line, "--shared-config"),
         .given.enables[SETUP_FEATURE_TLS] = cli_line_has(line, "--tls"),
-        .given.requires_constrained_ca = cli_line_has(line, "--constrain-ca"),
+        .given.declines[SETUP_FEATURE_TLS] = cli_line_has(line, "--no-tls"),
+        .given.declines[SETUP_FEATURE_LOGIN] =
+            is_command(line, "setup") && cli_line_has(line, "--open"),
+        .given.declines[SETUP_FEATURE_ROLES] = cli_line_has(line, "--no-roles"),
         .adopt.source = is_command(line, "adopt") ? line->arguments[0] : NULL,
         .adopt.users_path = cli_line_get(line, "--users"),
         .adopt.allows_open_access = cli_line_has(line, "--open"),
@@ -191,9 +192,8 @@ static int convert_values(const struct parser *parser)
         return report_usage_error(parser, err.text);
     setup_answers_normalize_url(&given->answers);
     setup_answers_remove_trailing_slashes(given->server.metadata_directory);
-    given->constrains_ca = given->requires_constrained_ca;
-    given->enables[SETUP_FEATURE_TLS] |= given->certificate_path || given->dns_name_count > 0 ||
-                                         given->public_name[0] != '\0' || given->constrains_ca;
+    given->enables[SETUP_FEATURE_TLS] |=
+        given->certificate_path || given->dns_name_count > 0 || given->public_name[0] != '\0';
     given->enables[SETUP_FEATURE_LOGIN] = given->login_user[0] != '\0';
     const int status = read_secret_key(parser);
     if (status == 0 && is_command(&parser->line, "store move") &&
@@ -207,6 +207,9 @@ static int convert_values(const struct parser *parser)
 
 static bool has_cluster_setting(const struct setup_choices *given)
 {
+    for (enum setup_feature i = 0; i < SETUP_FEATURE_COUNT; i++)
+        if (given->declines[i])
+            return true;
     return (given->enables[SETUP_FEATURE_TLS] && !given->certificate_path) ||
            given->enables[SETUP_FEATURE_LOGIN] || given->enables[SETUP_FEATURE_SHARED_CONFIG] ||
            given->selects_recommended || given->dns_name_count > 0 || given->public_name[0] != '\0';
@@ -253,7 +256,7 @@ static const char *find_conflict(const struct parser *parser)
     if (options->checks_node && options->dry_run)
         return "--check-node has no --dry-run";
     if (given->uses_node_proxy && options->request != SETUP_REQUEST_SET_UP)
-        return "--node-proxy cannot be combined with --join, --restore, --adopt or --move";
+        return "--node-proxy cannot be combined with --join, --restore or --move";
     if (names_directory && (names_s3 || options->join_source))
         return "--directory (--folder) cannot be combined with --join or with options for S3";
     if (given->store_directory[0] != '\0' && (names_s3 || names_directory || options->join_source))
@@ -262,15 +265,10 @@ static const char *find_conflict(const struct parser *parser)
         return "--restore cannot be combined with --join";
     if (cli_line_has(&parser->line, "--move") && (options->restore_source || options->join_source))
         return "--move cannot be combined with --restore or --join";
-    if (cli_line_has(&parser->line, "--adopt") &&
-        (options->restore_source || options->join_source || cli_line_has(&parser->line, "--move")))
-        return "--adopt cannot be combined with --restore, --join or --move";
     if (options->restore_snapshot && !options->restore_source)
         return "--snapshot needs --restore";
     if (!given->certificate_path != !given->private_key_path)
         return "--certificate and --certificate-key must be used together";
-    if (given->certificate_path && given->requires_constrained_ca)
-        return "--constrain-ca cannot be combined with --certificate";
     if (options->join_source && has_cluster_setting(given))
         return "--join takes the TLS, login and shared-configuration settings from the cluster; "
                "omit those options";

@@ -63,8 +63,7 @@ int setup_backup_ask(const struct setup_machine *machine, struct setup_choices *
 {
     char *location = choices->backup_location;
 
-    if (setup_machine_is_configured(machine) || !choices->enables[SETUP_FEATURE_SHARED_CONFIG] ||
-        machine->registry.is_pull_through_cache)
+    if (setup_machine_is_configured(machine) || machine->registry.is_pull_through_cache)
         return 0;
     for (;;) {
         if (setup_prompt_text("Daily backup to (a directory that all nodes mount; empty for none)",

@@ -4,9 +4,7 @@
 #include <errno.h>
 
 #include "supervisord/settings/model/cluster_state.h"
-#include "supervisord/settings/syntax/value_origin.h"
 #include "supervisord/tools/admin/shared/shared.h"
-#include "supervisord/tools/setup/choices/questions.h"
 
 static bool has_other_change(const struct setup_choices *choices)
 {
@@ -43,27 +41,13 @@ int setup_move_check_options(const struct setup_machine *machine,
     return 0;
 }
 
-/* A takeover selects the undo period at once, but gc must leave the adopted storage as it is. */
-static bool has_postponed_gc(const struct setup_machine *machine,
-                             const struct setup_choices *choices)
-{
-    const struct settings_registry *registry = &machine->settings->registries[0];
-
-    return registry->gc.keep_deleted_ns > 0 &&
-           !value_origin_is_set_in_file(machine->settings->origins, &registry->gc.daily_at_ns) &&
-           setup_questions_supports_gc(machine, &choices->answers);
-}
-
 void setup_move_choose_phase(const struct setup_machine *machine, enum setup_step step,
                              struct setup_choices *choices)
 {
-    if (!setup_step_is_move(step) || choices->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
+    if (step != SETUP_STEP_MOVE || choices->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
         return;
     if (setup_machine_has_other_storage(machine, &choices->answers))
         choices->move_phase = SETUP_MOVE_PHASE_COPY;
     else if (setup_machine_has_state(machine, CLI_STATE_MOVE))
         choices->move_phase = SETUP_MOVE_PHASE_END;
-    choices->enables[SETUP_FEATURE_GC_SCHEDULE] = choices->move_phase == SETUP_MOVE_PHASE_COPY &&
-                                                  step == SETUP_STEP_MOVE_ADOPTED &&
-                                                  has_postponed_gc(machine, choices);
 }

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "supervisord/settings/syntax/value_origin.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/htpasswd.h"
@@ -194,11 +193,6 @@ bool setup_questions_supports_gc(const struct setup_machine *machine,
 static bool lacks_feature(const struct setup_machine *machine, const struct setup_choices *choices,
                           enum setup_feature feature)
 {
-    /* These would lock out the clients of an adopted registry. */
-    if (choices->keeps_client_access && !machine->needs_new_registry_config &&
-        (feature == SETUP_FEATURE_TLS || feature == SETUP_FEATURE_LOGIN ||
-         feature == SETUP_FEATURE_ROLES))
-        return false;
     switch (feature) {
     case SETUP_FEATURE_SHARED_CONFIG:
         return !admin_shared_is_enabled();
@@ -206,17 +200,11 @@ static bool lacks_feature(const struct setup_machine *machine, const struct setu
         return !machine->registry.uses_tls;
     case SETUP_FEATURE_LOGIN:
         return !machine->has_login;
-    case SETUP_FEATURE_LOGIN_GUARD:
-        return machine->has_login || choices->enables[SETUP_FEATURE_LOGIN];
     case SETUP_FEATURE_ROLES: /* Roles build on regha's own users, so a third-party token server stays. */
         return machine->has_login ? strcmp(machine->registry.auth_backend, "htpasswd") == 0
                                   : choices->enables[SETUP_FEATURE_LOGIN];
-    case SETUP_FEATURE_UNDO: /* The operator's own value stays, even if it is 0. */
-        return !setup_machine_is_configured(machine) ||
-               !value_origin_is_set_in_file(machine->settings->origins,
-                                            &machine->settings->registries[0].gc.keep_deleted_ns);
     case SETUP_FEATURE_GC_SCHEDULE: /* A repeated setup must not begin to delete data. */
-        return !setup_machine_is_configured(machine) && !choices->is_move_pending &&
+        return !setup_machine_is_configured(machine) &&
                setup_questions_supports_gc(machine, &choices->answers);
     case SETUP_FEATURE_COUNT:
         break;
@@ -226,8 +214,6 @@ static bool lacks_feature(const struct setup_machine *machine, const struct setu
 
 /* A feature without a question is always selected. */
 static const char *const feature_questions[SETUP_FEATURE_COUNT] = {
-    [SETUP_FEATURE_SHARED_CONFIG] =
-        "Share the configuration, so that any node can change it for all?",
     [SETUP_FEATURE_TLS] = "Use TLS, with a new CA for this cluster?",
     [SETUP_FEATURE_LOGIN] = "Require a login?",
     [SETUP_FEATURE_ROLES] = "Use roles, for which clients need a second port?",
@@ -248,8 +234,7 @@ static int name_first_user(struct setup_choices *choices, bool should_prompt, st
 
 static bool can_use_node_proxy(const struct setup_choices *choices)
 {
-    return choices->enables[SETUP_FEATURE_SHARED_CONFIG] && choices->enables[SETUP_FEATURE_TLS] &&
-           choices->enables[SETUP_FEATURE_ROLES] && !choices->keeps_client_access &&
+    return choices->enables[SETUP_FEATURE_TLS] && choices->enables[SETUP_FEATURE_ROLES] &&
            strcmp(choices->answers.port, "443") != 0 && setup_command_has_systemd();
 }
 
@@ -269,7 +254,7 @@ static int select_features(const struct setup_machine *machine, struct setup_cho
         const bool is_implied = i == SETUP_FEATURE_ROLES && machine->needs_new_registry_config;
         const char *question = should_prompt && !is_implied ? feature_questions[i] : NULL;
 
-        if (!choices->enables[i] && lacks_feature(machine, choices, i))
+        if (!choices->enables[i] && !choices->declines[i] && lacks_feature(machine, choices, i))
             choices->enables[i] = !question || setup_prompt_confirm(question, true);
     }
     if (choices->enables[SETUP_FEATURE_LOGIN] && choices->login_user[0] == '\0' &&
@@ -278,17 +263,13 @@ static int select_features(const struct setup_machine *machine, struct setup_cho
     return 0;
 }
 
-/* The features without a question come together with undo, and some depend on other answers. */
+/* The draft's record has the answers to the other features. */
 static int complete_draft_features(const struct setup_machine *machine,
                                    struct setup_choices *choices, struct err *err)
 {
-    if (choices->selects_recommended)
-        return select_features(machine, choices, false, err);
-    for (enum setup_feature i = 0; choices->enables[SETUP_FEATURE_UNDO] && i < SETUP_FEATURE_COUNT;
-         i++)
-        if (!feature_questions[i] && lacks_feature(machine, choices, i))
-            choices->enables[i] = true;
-    return 0;
+    choices->enables[SETUP_FEATURE_GC_SCHEDULE] =
+        lacks_feature(machine, choices, SETUP_FEATURE_GC_SCHEDULE);
+    return choices->selects_recommended ? select_features(machine, choices, false, err) : 0;
 }
 
 static int ask_for_public_name(const struct setup_machine *machine, struct setup_choices *choices,
@@ -313,6 +294,33 @@ static int ask_for_public_name(const struct setup_machine *machine, struct setup
         printf("  %s\n", err->text);
         name[0] = '\0';
     }
+}
+
+/* A script gets the answers that a terminal proposes. */
+static int complete_features(const struct setup_machine *machine, enum setup_step step,
+                             struct setup_choices *choices, bool is_interactive, struct err *err)
+{
+    const bool is_new = !setup_machine_is_configured(machine) && !machine->join && !choices->drill;
+    int r = 0;
+
+    /* The old registry determines the other features. */
+    if (choices->adoption) {
+        choices->enables[SETUP_FEATURE_GC_SCHEDULE] =
+            setup_questions_supports_gc(machine, &choices->answers);
+        return 0;
+    }
+    if (setup_step_uses_draft(step))
+        return complete_draft_features(machine, choices, err);
+    /* An existing cluster gets a feature only through its option. */
+    if (is_new || choices->selects_recommended)
+        r = select_features(machine, choices, is_interactive && !choices->selects_recommended, err);
+    if (r < 0 || !is_interactive)
+        return r;
+    if (is_new && !choices->uses_node_proxy)
+        choices->uses_node_proxy = ask_for_node_proxy(choices);
+    if (is_new || !machine->registry.uses_tls)
+        r = ask_for_public_name(machine, choices, err);
+    return r < 0 ? r : setup_backup_ask(machine, choices, err);
 }
 
 int setup_questions_complete(const struct setup_machine *machine, enum setup_step step,
@@ -347,28 +355,8 @@ int setup_questions_complete(const struct setup_machine *machine, enum setup_ste
         setup_store_warn_about_configured_garage(machine);
     const int has_bucket =
         checks_storage ? complete_storage(machine, choices, is_interactive, err) : 1;
-    /* The old registry determines the other features. */
-    if (choices->adoption) {
-        choices->enables[SETUP_FEATURE_GC_SCHEDULE] = setup_questions_supports_gc(machine, answers);
-        return has_bucket;
-    }
-    if (has_bucket >= 0 && setup_step_uses_draft(step)) {
-        r = complete_draft_features(machine, choices, err);
-        return r < 0 ? r : has_bucket;
-    }
-    /* A configured cluster gets a feature only through its option. */
-    if (has_bucket >= 0 &&
-        (choices->selects_recommended || (is_interactive && !setup_machine_is_configured(machine))))
-        r = select_features(machine, choices, !choices->selects_recommended, err);
-    if (r == 0 && has_bucket >= 0 && is_interactive && !setup_machine_is_configured(machine) &&
-        !choices->uses_node_proxy)
-        choices->uses_node_proxy = ask_for_node_proxy(choices);
-    choices->constrains_ca |= is_interactive;
-    if (r == 0 && has_bucket >= 0 && is_interactive &&
-        (!setup_machine_is_configured(machine) || !machine->registry.uses_tls))
-        r = ask_for_public_name(machine, choices, err);
-    if (r == 0 && has_bucket >= 0 && is_interactive)
-        r = setup_backup_ask(machine, choices, err);
+    r = has_bucket < 0 ? has_bucket
+                       : complete_features(machine, step, choices, is_interactive, err);
     return r < 0 ? r : has_bucket;
 }
 

@@ -132,10 +132,13 @@ static bool has_new_answers(const struct correction *correction)
 {
     const char *old_secret = correction->machine->configured_values.secret_key;
     const char *new_secret = correction->new.answers.secret_key;
-    const bool *has = correction->old.enables;
+    const bool *has = correction->old.enables, *declines = correction->new.declines;
+    const bool lacks_tls = !has[SETUP_FEATURE_TLS] && !declines[SETUP_FEATURE_TLS];
+    const bool lacks_login =
+        !declines[SETUP_FEATURE_LOGIN] &&
+        !has[declines[SETUP_FEATURE_ROLES] ? SETUP_FEATURE_LOGIN : SETUP_FEATURE_ROLES];
 
-    if (correction->new.selects_recommended &&
-        !(has[SETUP_FEATURE_TLS] && has[SETUP_FEATURE_ROLES]))
+    if (correction->new.selects_recommended && (lacks_tls || lacks_login))
         return true;
     if (old_secret[0] != '\0' && new_secret[0] != '\0' && strcmp(old_secret, new_secret) != 0)
         return true;

@@ -5,9 +5,10 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "supervisord/settings/model/cluster_state.h"
+#include "supervisord/tools/admin/change/change.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/setup/adopt/record.h"
-#include "supervisord/tools/setup/adopt/takeover/files.h"
 #include "supervisord/tools/setup/choices/draft/record.h"
 #include "supervisord/tools/setup/plan/reset.h"
 
@@ -33,13 +34,8 @@ static enum setup_state classify(const struct admin_change *change)
     if (cluster_state_is(&registry, CLI_STATE_ADOPTION))
         return is_local_node(settings, registry.adopting_node) ? SETUP_STATE_ADOPTING_HERE
                                                                : SETUP_STATE_ADOPTING_ELSEWHERE;
-    if (access(SETUP_ADOPT_RECORD_PATH, F_OK) == 0)
-        return SETUP_STATE_ADOPTED;
-    if (cluster_state_is(&registry, CLI_STATE_TAKEOVER))
-        return is_local_node(settings, registry.takeover_node) ? SETUP_STATE_TAKEOVER_HERE
-                                                               : SETUP_STATE_TAKEOVER_ELSEWHERE;
-    return access(SETUP_TAKEOVER_FILES_DIR, F_OK) == 0 ? SETUP_STATE_TAKEN_OVER
-                                                       : SETUP_STATE_CONFIGURED;
+    return access(SETUP_ADOPT_RECORD_PATH, F_OK) == 0 ? SETUP_STATE_ADOPTED
+                                                      : SETUP_STATE_CONFIGURED;
 }
 
 enum setup_state setup_state_read(void)

@@ -28,7 +28,7 @@ static int complete_choices(struct setup_task *task, enum setup_step step, struc
         return has_bucket;
     setup_move_choose_phase(&task->machine, step, choices);
     if (step == SETUP_STEP_MOVE && choices->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
-        setup_adopt_images_warn_before_move(NULL);
+        setup_adopt_images_warn_before_move();
     const int r = choices->adoption ? setup_adoption_complete(&task->machine, choices, err) : 0;
     return r < 0 ? r : has_bucket;
 }
@@ -70,8 +70,7 @@ static int check_issuer_reachable(const struct setup_facts *facts, struct err *e
 static int confirm(const struct setup_plan *plan, const struct setup_facts *facts, struct err *err)
 {
     if (!plan->has_changes) {
-        if (facts->step != SETUP_STEP_FINISH_TAKEOVER)
-            puts("Nothing to change.");
+        puts("Nothing to change.");
         return 0;
     }
     setup_proposal_print(plan, facts);

@@ -17,9 +17,7 @@ enum setup_feature {
     SETUP_FEATURE_SHARED_CONFIG,
     SETUP_FEATURE_TLS,
     SETUP_FEATURE_LOGIN,
-    SETUP_FEATURE_LOGIN_GUARD, /* `require_login` in regha.conf. */
     SETUP_FEATURE_ROLES,
-    SETUP_FEATURE_UNDO,
     SETUP_FEATURE_GC_SCHEDULE,
     SETUP_FEATURE_COUNT,
 };
@@ -48,19 +46,16 @@ struct setup_choices {
     char store_directory[SETTINGS_STORE_DIRECTORY_BYTES]; /* Of the Garage to create, or "". */
     struct setup_server_choices server;
     enum setup_move_phase move_phase;
-    bool is_move_pending; /* An adopted registry keeps its storage now, and gets another later. */
 
     /* The operator's certificate and key for the registry; NULL if not given. */
     const char *certificate_path, *private_key_path;
     const char *dns_names[SETUP_CHOICES_DNS_NAMES_MAX];
     size_t dns_name_count;
     char public_name[256];                     /* The DNS name that clients use, or "". */
-    bool constrains_ca;                        /* A new CA gets name constraints. */
-    bool requires_constrained_ca;              /* An existing CA must have them. */
     char login_user[SETUP_CHOICES_USER_BYTES]; /* The user to add with SETUP_FEATURE_LOGIN. */
-    bool keeps_client_access; /* The users and the certificate are an adopted registry's. */
 
-    bool enables[SETUP_FEATURE_COUNT]; /* False leaves the feature as it is. */
+    bool enables[SETUP_FEATURE_COUNT];  /* False leaves the feature as it is. */
+    bool declines[SETUP_FEATURE_COUNT]; /* An option keeps setup from proposing the feature. */
     bool selects_recommended;
     bool uses_node_proxy;                                /* False leaves the proxy as it is. */
     char backup_location[SETUP_ANSWERS_DIRECTORY_BYTES]; /* For `backup init`, or "". */

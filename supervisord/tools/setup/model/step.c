@@ -4,32 +4,24 @@
 #include "base/macro.h"
 
 static const struct {
-    enum setup_step set_up, adopt, take_over, move;
+    enum setup_step set_up, adopt, move;
 } steps_by_state[] = {
-    [SETUP_STATE_NEW] = {SETUP_STEP_CREATE, SETUP_STEP_BEGIN_ADOPTION, SETUP_STEP_TAKE_OVER,
+    [SETUP_STATE_NEW] = {SETUP_STEP_CREATE, SETUP_STEP_BEGIN_ADOPTION,
                          SETUP_STEP_REFUSE_NO_REGISTRY},
     [SETUP_STATE_PURGED] = {SETUP_STEP_REFUSE_PURGED, SETUP_STEP_REFUSE_PURGED,
-                            SETUP_STEP_REFUSE_PURGED, SETUP_STEP_REFUSE_PURGED},
+                            SETUP_STEP_REFUSE_PURGED},
     [SETUP_STATE_INVALID] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_INVALID,
-                             SETUP_STEP_REFUSE_INVALID, SETUP_STEP_REFUSE_INVALID},
+                             SETUP_STEP_REFUSE_INVALID},
     [SETUP_STATE_ANSWERS_SAVED] = {SETUP_STEP_REVIEW_DRAFT, SETUP_STEP_BEGIN_ADOPTION,
-                                   SETUP_STEP_TAKE_OVER, SETUP_STEP_REFUSE_NO_REGISTRY},
+                                   SETUP_STEP_REFUSE_NO_REGISTRY},
     [SETUP_STATE_DRAFT] = {SETUP_STEP_REVIEW_DRAFT, SETUP_STEP_REFUSE_OWN_REGISTRY,
-                           SETUP_STEP_REFUSE_OWN_REGISTRY, SETUP_STEP_MOVE},
-    [SETUP_STATE_CONFIGURED] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OWN_REGISTRY,
-                                SETUP_STEP_REFUSE_OWN_REGISTRY, SETUP_STEP_MOVE},
-    [SETUP_STATE_TAKEOVER_HERE] = {SETUP_STEP_RESUME_TAKEOVER, SETUP_STEP_REFUSE_OWN_REGISTRY,
-                                   SETUP_STEP_RESUME_TAKEOVER, SETUP_STEP_MOVE},
-    [SETUP_STATE_TAKEOVER_ELSEWHERE] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OWN_REGISTRY,
-                                        SETUP_STEP_REFUSE_OTHER_NODE, SETUP_STEP_MOVE},
-    [SETUP_STATE_TAKEN_OVER] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OWN_REGISTRY,
-                                SETUP_STEP_REPEAT_TAKEOVER, SETUP_STEP_MOVE},
+                           SETUP_STEP_MOVE},
+    [SETUP_STATE_CONFIGURED] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_OWN_REGISTRY, SETUP_STEP_MOVE},
     [SETUP_STATE_ADOPTING_HERE] = {SETUP_STEP_CHANGE, SETUP_STEP_CONTINUE_ADOPTION,
-                                   SETUP_STEP_REFUSE_ADOPTING, SETUP_STEP_REFUSE_ADOPTING},
+                                   SETUP_STEP_REFUSE_ADOPTING},
     [SETUP_STATE_ADOPTING_ELSEWHERE] = {SETUP_STEP_CHANGE, SETUP_STEP_REFUSE_ADOPTING,
-                                        SETUP_STEP_REFUSE_ADOPTING, SETUP_STEP_REFUSE_ADOPTING},
-    [SETUP_STATE_ADOPTED] = {SETUP_STEP_CHANGE, SETUP_STEP_CONTINUE_ADOPTION,
-                             SETUP_STEP_REFUSE_OWN_REGISTRY, SETUP_STEP_MOVE},
+                                        SETUP_STEP_REFUSE_ADOPTING},
+    [SETUP_STATE_ADOPTED] = {SETUP_STEP_CHANGE, SETUP_STEP_CONTINUE_ADOPTION, SETUP_STEP_MOVE},
 };
 static_assert(ARRAY_SIZE(steps_by_state) == SETUP_STATE_COUNT, "each state has a row");
 
@@ -40,8 +32,6 @@ enum setup_step setup_step_choose(enum setup_request request, enum setup_state s
         return steps_by_state[state].set_up;
     case SETUP_REQUEST_ADOPT:
         return steps_by_state[state].adopt;
-    case SETUP_REQUEST_TAKE_OVER:
-        return steps_by_state[state].take_over;
     case SETUP_REQUEST_MOVE:
         return steps_by_state[state].move;
     /* These repair a node in any state. Whether that is safe depends on the other nodes. */
@@ -57,22 +47,6 @@ enum setup_step setup_step_choose(enum setup_request request, enum setup_state s
         break;
     }
     return SETUP_STEP_REFUSE_INVALID;
-}
-
-bool setup_step_is_takeover(enum setup_step step)
-{
-    return step == SETUP_STEP_TAKE_OVER || step == SETUP_STEP_RESUME_TAKEOVER ||
-           step == SETUP_STEP_REPEAT_TAKEOVER || step == SETUP_STEP_FINISH_TAKEOVER;
-}
-
-bool setup_step_is_move(enum setup_step step)
-{
-    return step == SETUP_STEP_MOVE || step == SETUP_STEP_MOVE_ADOPTED;
-}
-
-bool setup_step_has_ending(enum setup_step step)
-{
-    return !setup_step_is_move(step) && step != SETUP_STEP_FINISH_TAKEOVER;
 }
 
 bool setup_step_uses_draft(enum setup_step step)

@@ -10,7 +10,6 @@
 enum setup_request {
     SETUP_REQUEST_SET_UP,
     SETUP_REQUEST_ADOPT,
-    SETUP_REQUEST_TAKE_OVER, /* setup --adopt */
     SETUP_REQUEST_MOVE,
     SETUP_REQUEST_JOIN,
     SETUP_REQUEST_RESTORE,
@@ -26,9 +25,6 @@ enum setup_state {
     SETUP_STATE_ANSWERS_SAVED, /* A draft that has no regha.conf yet. */
     SETUP_STATE_DRAFT,
     SETUP_STATE_CONFIGURED,
-    SETUP_STATE_TAKEOVER_HERE, /* This node has adopted images that have yet to move. */
-    SETUP_STATE_TAKEOVER_ELSEWHERE,
-    SETUP_STATE_TAKEN_OVER,
     SETUP_STATE_ADOPTING_HERE, /* `reghactl adopt` has begun on this node. */
     SETUP_STATE_ADOPTING_ELSEWHERE,
     SETUP_STATE_ADOPTED,
@@ -41,9 +37,6 @@ enum setup_step {
     SETUP_STEP_REVIEW_DRAFT,
     SETUP_STEP_BEGIN_ADOPTION,
     SETUP_STEP_CONTINUE_ADOPTION,
-    SETUP_STEP_TAKE_OVER,
-    SETUP_STEP_RESUME_TAKEOVER,
-    SETUP_STEP_REPEAT_TAKEOVER,
     SETUP_STEP_MOVE,
     SETUP_STEP_JOIN,
     SETUP_STEP_RESTORE,
@@ -54,25 +47,14 @@ enum setup_step {
     SETUP_STEP_REFUSE_INVALID,
     SETUP_STEP_REFUSE_NO_REGISTRY,
     SETUP_STEP_REFUSE_OWN_REGISTRY,
-    SETUP_STEP_REFUSE_OTHER_NODE,
     SETUP_STEP_REFUSE_ADOPTING,
 
     /* These only follow another step. */
     SETUP_STEP_FINISH_DRAFT,   /* Continues an interrupted first setup with its saved answers. */
     SETUP_STEP_RECREATE_DRAFT, /* The operator has confirmed a correction, and the node is reset. */
-    SETUP_STEP_FINISH_TAKEOVER, /* All nodes have joined, so the move follows at once. */
-    SETUP_STEP_MOVE_ADOPTED,
 };
 
 enum setup_step setup_step_choose(enum setup_request request, enum setup_state state);
-
-/* Whether the step runs the cluster on the config.yml and the storage of an adopted registry. */
-bool setup_step_is_takeover(enum setup_step step);
-
-bool setup_step_is_move(enum setup_step step);
-
-/* Whether the step waits for the registry, and prints what clients and the other nodes need. */
-bool setup_step_has_ending(enum setup_step step);
 
 /* Whether the choices come from a draft, so that the operator has already selected the features. */
 bool setup_step_uses_draft(enum setup_step step);

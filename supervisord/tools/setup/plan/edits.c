@@ -17,12 +17,12 @@
 #include "supervisord/settings/syntax/edit.h"
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/garage/files.h"
+#include "supervisord/tools/admin/migration/config.h"
 #include "supervisord/tools/admin/tls/certificate.h"
 #include "supervisord/tools/admin/tls/public_name.h"
 #include "supervisord/tools/admin/users/roles.h"
 #include "supervisord/tools/admin/users/user.h"
 #include "supervisord/tools/setup/adopt/adoption.h"
-#include "supervisord/tools/setup/adopt/takeover/files.h"
 #include "supervisord/tools/setup/choices/rebuild/drill.h"
 #include "supervisord/tools/setup/choices/store.h"
 #include "supervisord/tools/setup/model/config.h"
@@ -392,12 +392,8 @@ static int stage_regha_config(const struct setup_machine *machine,
                                      choices->store_directory, err);
     if (r >= 0)
         r = declare_directory_shared(&text, machine, answers, err);
-    if (r >= 0 && choices->enables[SETUP_FEATURE_UNDO])
-        r = settings_edit_set_string(&text, "registries[0].gc.keep_deleted", "72h", err);
     if (r >= 0 && choices->enables[SETUP_FEATURE_GC_SCHEDULE])
         r = schedule_gc(&text, err);
-    if (r >= 0 && choices->enables[SETUP_FEATURE_LOGIN_GUARD])
-        r = settings_edit_set(&text, "registries[0].require_login", "true", err);
     if (r >= 0 && choices->storage_ca_path && !answers->skips_storage_verification)
         r = stage_storage_ca(machine, choices->storage_ca_path, change, &text, err);
     return r < 0 ? r : put_if_different(change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
@@ -470,19 +466,10 @@ static int stage_certificate(const struct setup_machine *machine,
         .certificate_path = choices->certificate_path,
         .key_path = choices->private_key_path,
         .dns_names = choices->dns_names,
-        .dns_name_count = choices->dns_name_count,
-        .constrains_new_ca = choices->constrains_ca};
-    const struct admin_file *ca = choices->requires_constrained_ca
-                                      ? admin_change_get(change, ADMIN_CA_CERTIFICATE_PATH)
-                                      : NULL;
+        .dns_name_count = choices->dns_name_count};
     const bool has_new_address =
         strcmp(choices->answers.virtual_address, machine->configured_values.virtual_address) != 0;
 
-    if (ca && !admin_ca_is_constrained(ca->data))
-        return err_set(
-            err, EPERM,
-            "only a new CA can get constraints: run `reghactl certificate replace-ca --permit %s`",
-            choices->answers.virtual_address);
     change->has_restored_ca = setup_machine_is_being_rebuilt(machine);
     if (choices->enables[SETUP_FEATURE_TLS])
         return admin_certificate_enable(change, &certificate, err);
@@ -516,6 +503,17 @@ static int stage_node_proxy(const struct setup_machine *machine,
     return admin_roles_set(&target, &realm, err);
 }
 
+/* Only an option, an answer, or an open registry that the cluster continues leads to no login. */
+static int declare_open_registry(struct admin_change *change, struct err *err)
+{
+    CLEANUP(admin_target_close) struct admin_target target = {};
+    const int r = admin_target_open(change, NULL, &target, err);
+
+    if (r < 0 || !target.info.is_open || target.info.has_ignored_login)
+        return r;
+    return admin_target_set_conf(&target, "require_login", "false", err);
+}
+
 int setup_edits_stage(const struct setup_machine *machine, const struct setup_choices *choices,
                       struct admin_change *change, struct admin_htpasswd_password *ret_password,
                       struct err *err)
@@ -538,8 +536,8 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
         r = setup_garage_server_stage_defaults(&choices->server, change, err);
     if (r >= 0)
         r = stage_certificate(machine, choices, change, err);
-    if (r >= 0 && choices->keeps_client_access && !change->is_shared)
-        r = setup_takeover_files_stage(change, err);
+    if (choices->move_phase == SETUP_MOVE_PHASE_COPY)
+        admin_change_remove(change, ADMIN_MIGRATION_TAKEOVER_MARKER);
     if (r >= 0 && choices->adoption)
         r = setup_adoption_stage(choices->adoption, change, err);
     if (r >= 0 && choices->enables[SETUP_FEATURE_LOGIN])
@@ -552,5 +550,7 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
         r = setup_drill_stage(choices->drill, change, err);
     if (r >= 0 && !setup_machine_is_configured(machine))
         r = setup_registry_program_stage(machine, choices, change, err);
+    if (r >= 0 && !setup_machine_is_configured(machine))
+        r = declare_open_registry(change, err);
     return MIN(r, 0);
 }

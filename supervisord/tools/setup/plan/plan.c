@@ -40,9 +40,7 @@ bool setup_plan_switches_to_node_proxy(const struct setup_facts *facts)
 /* These come first, because they save what a repeated command needs. */
 static void add_records(struct setup_plan *plan, const struct setup_facts *facts)
 {
-    if (facts->step == SETUP_STEP_TAKE_OVER)
-        add(plan, SETUP_ACTION_TAKE_OVER);
-    if (!setup_step_is_move(facts->step))
+    if (facts->step != SETUP_STEP_MOVE)
         add(plan, SETUP_ACTION_SAVE_ANSWERS);
     if (facts->choices->adoption)
         add(plan, SETUP_ACTION_BEGIN_ADOPTION);
@@ -83,9 +81,8 @@ static void add_files(struct setup_plan *plan, const struct setup_facts *facts)
     const bool replaces_config = facts->machine->needs_new_registry_config ||
                                  (facts->is_new_node && facts->has_other_storage);
 
-    /* A join and a takeover keep their own copies. */
-    if (replaces_config && facts->has_registry_config && !facts->machine->join &&
-        !setup_step_is_takeover(facts->step))
+    /* A join keeps its own copies. */
+    if (replaces_config && facts->has_registry_config && !facts->machine->join)
         add(plan, SETUP_ACTION_KEEP_CONFIG);
     add_change(plan, SETUP_ACTION_WRITE_FILES);
 }
@@ -153,7 +150,7 @@ static void add_move(struct setup_plan *plan, const struct setup_facts *facts)
 static void add_notes(struct setup_plan *plan, const struct setup_facts *facts)
 {
     const struct setup_machine *machine = facts->machine;
-    const bool may_abandon_images = facts->is_configured && !setup_step_is_move(facts->step);
+    const bool may_abandon_images = facts->is_configured && facts->step != SETUP_STEP_MOVE;
     const bool has_other_bucket = setup_plan_has(plan, SETUP_ACTION_TEST_BUCKET);
 
     if (may_abandon_images && facts->has_other_directory)
@@ -175,7 +172,7 @@ static bool may_lack_probe_image(const struct setup_facts *facts)
     if (facts->lacks_images)
         return false;
     if (facts->lacks_layout || facts->lacks_bucket || facts->lacks_probe_image ||
-        facts->has_other_storage || setup_step_is_takeover(facts->step))
+        facts->has_other_storage)
         return true;
     return facts->machine->was_interrupted || (facts->is_reghad_stopped && !facts->machine->join);
 }
@@ -208,8 +205,7 @@ static void add_ending(struct setup_plan *plan, const struct setup_facts *facts)
         add(plan, SETUP_ACTION_PREPARE_NODES);
     if (machine->join)
         add(plan, SETUP_ACTION_END_JOIN);
-    else if (has_peers &&
-             (!facts->is_shared || facts->choices->enables[SETUP_FEATURE_SHARED_CONFIG]))
+    else if (has_peers && facts->choices->enables[SETUP_FEATURE_SHARED_CONFIG])
         add(plan, SETUP_ACTION_INVITE_NODES);
 }
 
@@ -225,7 +221,7 @@ struct setup_plan setup_plan_make(const struct setup_facts *facts)
         add_move(&plan, facts);
     else
         add_configuration(&plan, facts);
-    if (phase == SETUP_MOVE_PHASE_CREATE_STORE && setup_step_is_move(facts->step))
+    if (phase == SETUP_MOVE_PHASE_CREATE_STORE && facts->step == SETUP_STEP_MOVE)
         add_change(&plan, SETUP_ACTION_JOIN_LAYOUT);
     add_notes(&plan, facts);
     if (!plan.has_changes)
@@ -233,7 +229,7 @@ struct setup_plan setup_plan_make(const struct setup_facts *facts)
 
     if (facts->options->opens_firewall && !facts->opens_firewall)
         add(&plan, SETUP_ACTION_FOLLOW_FIREWALL);
-    if (setup_step_has_ending(facts->step))
+    if (facts->step != SETUP_STEP_MOVE)
         add_ending(&plan, facts);
     return plan;
 }

@@ -28,7 +28,6 @@ enum setup_action_kind {
     SETUP_ACTION_START_GARAGE,
     SETUP_ACTION_JOIN_LAYOUT,
     SETUP_NOTE_UNVERIFIED_STORAGE,
-    SETUP_ACTION_TAKE_OVER,
     SETUP_ACTION_BEGIN_ADOPTION,
     SETUP_ACTION_MOVE_IMAGES,
     SETUP_ACTION_END_MOVE,
@@ -65,7 +64,7 @@ struct setup_plan {
     bool has_changes;              /* Otherwise the plan needs no confirmation. */
 };
 
-/* For setup, a join, an adoption, a takeover, a move, a rebuild and a drill. */
+/* For setup, a join, an adoption, a move, a rebuild and a drill. */
 struct setup_plan setup_plan_make(const struct setup_facts *facts);
 
 /* For `setup --prepare`, which has only the options, the settings and the facts of the host. */

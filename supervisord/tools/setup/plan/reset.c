@@ -11,7 +11,6 @@
 #include "supervisord/tools/admin/config/stage.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/setup/adopt/cutover.h"
-#include "supervisord/tools/setup/adopt/takeover/files.h"
 #include "supervisord/tools/setup/model/config.h"
 #include "supervisord/tools/setup/system/aside.h"
 #include "supervisord/tools/setup/system/command.h"
@@ -109,8 +108,6 @@ int setup_reset_inspect(struct setup_reset *reset, struct err *err)
     reset->is_set_up =
         reset->has_config || reset->uses_registry_dir || reset->garage_directory[0] != '\0' ||
         access(PROCESS_DRAFT_PATH, F_OK) == 0 || access(SETUP_CONFIG_CLUSTER_KEY_PATH, F_OK) == 0;
-    reset->undoes_adoption =
-        setup_takeover_files_are_kept() || setup_takeover_files_name_current_storage();
     reset->is_beside_old_registry = setup_adopt_cutover_can_undo();
     reset->has_drop_ins = setup_command_has_systemd() && settings && settings->registry_count > 0 &&
                           !setup_drop_ins_are_current(settings->registries[0].params.name, NULL);

@@ -23,7 +23,6 @@ struct setup_reset {
     struct settings *settings; /* NULL if regha.conf is missing or invalid. */
     bool is_set_up, has_config, has_drop_ins, has_firewall_rules, has_port_limit;
     bool uses_registry_dir;      /* The files in SETUP_CONFIG_REGISTRY_DIR are the cluster's. */
-    bool undoes_adoption;        /* The registry of a takeover gets its files back. */
     bool is_beside_old_registry; /* `reghactl adopt` can still be abandoned. */
     char target[PATH_MAX];       /* Receives the files, under their full paths. */
     /* All are "" unless setup has created this node's Garage. The data stays on its file system. */

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "base/os/mount.h"
-#include "supervisord/settings/model/cluster_state.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/config/stage.h"
+#include "supervisord/tools/admin/migration/config.h"
 #include "supervisord/tools/admin/nodes/living_cluster.h"
 #include "supervisord/tools/admin/shared/shared.h"
 #include "supervisord/tools/admin/tls/certificate.h"
@@ -51,7 +51,7 @@ static int inspect_garage(struct setup_facts *facts, const struct admin_snapshot
     facts->garage = (struct setup_garage_server){
         .settings = facts->settings,
         .requested = facts->choices->server,
-        .is_for_move = setup_step_is_move(facts->step) || facts->choices->is_move_pending,
+        .is_for_move = facts->step == SETUP_STEP_MOVE,
         .is_founder = !facts->machine->join && !admin_shared_is_enabled(),
         .may_be_empty = facts->machine->join || !admin_shared_is_enabled()};
     const int r = setup_garage_server_inspect(&facts->garage, files, err);
@@ -177,13 +177,25 @@ static bool joins_without_images(const struct setup_facts *facts)
     const struct admin_join *join = facts->machine->join;
     const char *directory = facts->machine->configured_values.directory;
     const bool awaits_move =
-        join &&
-        (facts->garage.settings || admin_snapshot_find(&join->files, CLUSTER_STATE_TAKEOVER_PATH));
+        join && (facts->garage.settings ||
+                 admin_snapshot_find(&join->files, ADMIN_MIGRATION_TAKEOVER_MARKER));
     char tree[PATH_MAX];
 
     snprintf(tree, sizeof(tree), "%s/docker/registry/v2/repositories/regha/any/_manifests",
              directory);
     return awaits_move && directory[0] != '\0' && access(tree, F_OK) < 0 && errno == ENOENT;
+}
+
+/* Each node would keep other images. */
+static int check_directory_is_mounted(const struct setup_facts *facts, struct err *err)
+{
+    if (facts->settings->node_count < 2 || facts->machine->join || !facts->has_other_directory ||
+        !facts->directory.path || strcmp(facts->directory.mount_point, "/") != 0)
+        return 0;
+    return err_set(
+        err, EPERM,
+        "%s is on this node's root file system; mount the same directory on all nodes first",
+        facts->directory.path);
 }
 
 static int inspect_directory(struct setup_facts *facts, struct err *err)
@@ -198,6 +210,8 @@ static int inspect_directory(struct setup_facts *facts, struct err *err)
     directory->path = choose_directory(facts, has_drop_ins);
     directory->user = registry->user;
     int r = directory->path ? setup_directory_inspect(directory, err) : 0;
+    if (r == 0)
+        r = check_directory_is_mounted(facts, err);
     if (r == 0)
         r = check_mount_options(facts, err);
     if (r < 0)

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "supervisord/tools/setup/adopt/takeover/files.h"
 #include "supervisord/tools/setup/system/terminal/prompt.h"
 
 /* An adoption keeps the old users and creates no backup, so it generates no secret to show. */
@@ -22,7 +21,7 @@ bool setup_closing_has_screen(const struct setup_facts *facts)
         return false;
     if (request == SETUP_REQUEST_RESTORE)
         return !facts->options->is_drill;
-    return (request == SETUP_REQUEST_SET_UP || request == SETUP_REQUEST_TAKE_OVER) &&
+    return request == SETUP_REQUEST_SET_UP &&
            !setup_machine_has_state(facts->machine, CLI_STATE_ADOPTION) &&
            !setup_machine_has_state(facts->machine, CLI_STATE_REBUILD);
 }
@@ -30,20 +29,15 @@ bool setup_closing_has_screen(const struct setup_facts *facts)
 void setup_closing_prepare(struct setup_closing *closing, const struct setup_execution *run)
 {
     const struct setup_facts *facts = run->facts;
-    const bool has_screen = setup_closing_has_screen(facts);
-    /* That step does not wait for the registry, which already runs. */
-    const bool should_serve =
-        run->should_serve || (has_screen && facts->step == SETUP_STEP_FINISH_TAKEOVER);
 
     /* An adoption has its own pulls. */
     if (run->call->json || facts->options->request == SETUP_REQUEST_ADOPT)
         return;
     *closing =
-        (struct setup_closing){.last_line = setup_last_line_derive(run, should_serve),
-                               .has_screen = has_screen,
+        (struct setup_closing){.last_line = setup_last_line_derive(run),
+                               .has_screen = setup_closing_has_screen(facts),
                                .has_invited_nodes = run->invitation && !run->have_nodes_joined,
                                .is_rebuild = facts->step == SETUP_STEP_RESTORE,
-                               .is_takeover = facts->choices->keeps_client_access,
                                .client_url = facts->client_url};
     if (setup_closing_has_secrets(facts->options))
         closing->secrets = run->secrets;
@@ -63,18 +57,11 @@ static void print_next_step(const struct setup_closing *closing, bool have_joine
     const bool awaits_nodes = closing->has_invited_nodes && !have_joined;
     const char *join = awaits_nodes ? "join the other nodes, and then " : "";
     const char *sudo = setup_prompt_get_sudo_prefix();
-    char node[SETTINGS_NAME_BYTES];
 
     if (closing->is_rebuild)
         printf("\nNext: %srun `%sreghactl restore`.\n"
                "Backups begin only after `%sreghactl backup init`.\n",
                join, sudo, sudo);
-    else if (closing->is_takeover && setup_takeover_files_read_marker(node))
-        printf("\nNext: %srepeat this command with the same storage.\n"
-               "That moves the images.\n",
-               join);
-    else if (closing->is_takeover)
-        printf("\nNext: %spoint the registry's DNS name at the VIP.\n", join);
     else
         printf("\n%s\nThose commands are above, and `%sreghactl setup` prints them again.\n",
                awaits_nodes ? SETUP_CLOSING_NEXT_JOIN : SETUP_CLOSING_NEXT_PUSH, sudo);

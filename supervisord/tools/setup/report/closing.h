@@ -14,7 +14,7 @@
 struct setup_closing {
     struct setup_last_line last_line;
     bool has_screen, has_invited_nodes;
-    bool is_rebuild, is_takeover;
+    bool is_rebuild;
     struct url client_url;
     struct setup_secrets secrets;
 };

@@ -8,13 +8,13 @@
 
 #define START_TIMEOUT_NS (3 * NS_PER_S) /* The issuer and nginx can start after the registry. */
 
-struct setup_last_line setup_last_line_derive(const struct setup_execution *run, bool should_serve)
+struct setup_last_line setup_last_line_derive(const struct setup_execution *run)
 {
     const struct setup_facts *facts = run->facts;
     const struct registry_config_info *info = &facts->registry;
-    struct setup_last_line line = {.should_serve = should_serve,
+    struct setup_last_line line = {.should_serve = run->should_serve,
                                    .awaits_nodes =
-                                       run->awaits_nodes && setup_step_has_ending(facts->step)};
+                                       run->awaits_nodes && facts->step != SETUP_STEP_MOVE};
     struct url url;
 
     if (!line.should_serve && !line.awaits_nodes)

@@ -13,7 +13,7 @@ struct setup_last_line {
     const char *firewall; /* The name of one that lacks rules, or NULL. */
 };
 
-struct setup_last_line setup_last_line_derive(const struct setup_execution *run, bool should_serve);
+struct setup_last_line setup_last_line_derive(const struct setup_execution *run);
 
 /* Prints to standard error, because scripts read the standard output. */
 void setup_last_line_print(const struct setup_last_line *line);

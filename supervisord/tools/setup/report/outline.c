@@ -40,8 +40,6 @@ void setup_outline_print(const struct setup_choices *choices, FILE *out)
                 choices->certificate_path ? choices->certificate_path : "the cluster's own CA");
     if (choices->enables[SETUP_FEATURE_LOGIN])
         fprintf(out, "  require a login, and add the user %s\n", choices->login_user);
-    if (choices->enables[SETUP_FEATURE_UNDO])
-        fputs("  keep deleted images for an undo period\n", out);
     if (choices->enables[SETUP_FEATURE_GC_SCHEDULE])
         fputs("  free the space of deleted images once a day\n", out);
     if (choices->backup_location[0] != '\0')

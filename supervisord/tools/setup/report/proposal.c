@@ -2,8 +2,8 @@
 #include "supervisord/tools/setup/report/proposal.h"
 
 #include "supervisord/tools/setup/actions/actions.h"
+#include "supervisord/tools/setup/adopt/offer.h"
 #include "supervisord/tools/setup/adopt/report.h"
-#include "supervisord/tools/setup/adopt/takeover/report.h"
 #include "supervisord/tools/setup/adopt/warnings.h"
 #include "supervisord/tools/setup/facts/check.h"
 #include "supervisord/tools/setup/facts/requirements/gap.h"
@@ -44,7 +44,7 @@ static void warn_about_new_node(const struct setup_facts *facts)
     if (facts->choices->adoption)
         setup_adopt_warnings_print(facts);
     else
-        setup_takeover_report_abandoned_images(facts);
+        setup_offer_import(facts);
 }
 
 void setup_proposal_print(const struct setup_plan *plan, const struct setup_facts *facts)

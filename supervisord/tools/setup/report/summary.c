@@ -11,7 +11,6 @@
 #include "supervisord/settings/name_lookup.h"
 #include "supervisord/tools/admin/nodes/local_storage.h"
 #include "supervisord/tools/admin/tls/certificate.h"
-#include "supervisord/tools/setup/adopt/takeover/report.h"
 #include "supervisord/tools/setup/facts/requirements/gap.h"
 #include "supervisord/tools/setup/plan/edits.h"
 #include "supervisord/tools/setup/report/closing.h"
@@ -64,13 +63,8 @@ static void print_pending_store(struct admin_call *call)
 
 static void warn_about_directory(const struct setup_facts *facts)
 {
-    if (facts->settings->node_count < 2 || facts->machine->join || facts->choices->is_move_pending)
+    if (facts->settings->node_count < 2 || facts->machine->join)
         return;
-    if (facts->has_other_directory && strcmp(facts->directory.mount_point, "/") == 0)
-        fprintf(
-            stderr,
-            "\nWarning: %s is on this node's root file system. All nodes must mount the same directory.\n",
-            facts->directory.path);
     /* The other nodes never had drop-ins for a directory on this node's disk. */
     if (!facts->directory.path &&
         admin_local_storage_is_on_own_disk(facts->machine->configured_values.directory))
@@ -136,7 +130,7 @@ static void warn_about_realm_address(const struct setup_facts *facts)
                 "and Distribution 3 mirrors refuse a private address, and clients behind "
                 "a port forward\n"
                 "cannot reach it. For those, run `reghactl setup --public-name NAME`.\n"
-                "A constrained CA must be replaced for that.\n",
+                "The cluster's own CA must be replaced for that.\n",
                 realm.host);
 }
 
@@ -164,8 +158,8 @@ void setup_summary_warn(const struct setup_facts *facts)
 {
     const struct registry_config_info *registry = &facts->registry;
 
-    /* A drill's advice would direct production's clients here. A move repeats a takeover's. */
-    if (facts->options->is_drill || facts->step == SETUP_STEP_FINISH_TAKEOVER)
+    /* A drill's advice would direct production's clients here. */
+    if (facts->options->is_drill)
         return;
     warn_about_directory(facts);
     warn_about_tag_links(facts);
@@ -207,7 +201,7 @@ static void print_next_step(const struct setup_execution *run)
     if (is_adoption_unfinished(facts) && facts->options->request != SETUP_REQUEST_ADOPT)
         printf("\nNext: when all nodes have joined, `reghactl adopt` continues on %s.\n",
                facts->registry.adoption.node);
-    if (is_adoption_unfinished(facts) || setup_takeover_report_next_step(facts))
+    if (is_adoption_unfinished(facts))
         return;
     if (facts->machine->join) {
         if (run->awaits_nodes)
@@ -236,12 +230,12 @@ static void print_next_step(const struct setup_execution *run)
 int setup_summary_print(struct setup_execution *run, struct err *err)
 {
     const struct setup_facts *facts = run->facts;
-    const bool has_ending = setup_step_has_ending(facts->step);
+    const bool has_ending = facts->step != SETUP_STEP_MOVE;
     const int r = has_ending ? print_access(run, err) : 0;
 
     if (r < 0)
         return r;
-    if (setup_step_is_move(facts->step) &&
+    if (facts->step == SETUP_STEP_MOVE &&
         facts->choices->move_phase == SETUP_MOVE_PHASE_CREATE_STORE)
         print_pending_store(run->call);
     if (!setup_closing_has_secrets(facts->options))

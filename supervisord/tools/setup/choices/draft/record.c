@@ -49,7 +49,6 @@ static const struct field {
     {"garage-config", FIELD_PATH, STORAGE_S3, MEMBER(garage_config_path)},
     {"tls", FIELD_FLAG, STORAGE_ANY, MEMBER(enables[SETUP_FEATURE_TLS])},
     {"public-name", FIELD_TEXT, STORAGE_ANY, MEMBER(public_name)},
-    {"constrain-ca", FIELD_FLAG, STORAGE_ANY, MEMBER(constrains_ca)},
     {"certificate", FIELD_PATH, STORAGE_ANY, MEMBER(certificate_path)},
     {"certificate-key", FIELD_PATH, STORAGE_ANY, MEMBER(private_key_path)},
     {"login", FIELD_TEXT, STORAGE_ANY, MEMBER(login_user)},
@@ -58,7 +57,6 @@ static const struct field {
     {"backup", FIELD_TEXT, STORAGE_ANY, MEMBER(backup_location)},
     {"former-backup", FIELD_TEXT, STORAGE_ANY, MEMBER(former_backup_location)},
     {"correction", FIELD_FLAG, STORAGE_ANY, MEMBER(is_correction)},
-    {"undo", FIELD_FLAG, STORAGE_ANY, MEMBER(enables[SETUP_FEATURE_UNDO])},
 };
 
 void setup_record_free(struct json_object **record)
@@ -121,10 +119,25 @@ static void update_lists(struct json_object *record, const struct setup_choices 
     json_object_object_add(record, "dns-names", names);
 }
 
+static void remove_declined(struct json_object *record, const struct setup_choices *choices)
+{
+    static const char *const keys[SETUP_FEATURE_COUNT][7] = {
+        [SETUP_FEATURE_TLS] = {"tls", "public-name", "dns-names", "certificate", "certificate-key",
+                               "node-proxy"},
+        [SETUP_FEATURE_LOGIN] = {"login", "roles", "node-proxy"},
+        [SETUP_FEATURE_ROLES] = {"roles", "node-proxy"},
+    };
+
+    for (enum setup_feature i = 0; i < SETUP_FEATURE_COUNT; i++)
+        for (const char *const *key = keys[i]; choices->declines[i] && *key; key++)
+            json_object_object_del(record, *key);
+}
+
 void setup_record_update(struct json_object *record, const struct setup_choices *choices)
 {
     const enum storage storage = get_storage(choices);
 
+    remove_declined(record, choices);
     update_lists(record, choices);
     for (const struct field *field = fields; field < fields + ARRAY_SIZE(fields); field++) {
         if (storage != STORAGE_ANY && field->storage != STORAGE_ANY && field->storage != storage) {
@@ -216,12 +229,16 @@ struct json_object *setup_record_load(void)
     if (access(PROCESS_DRAFT_PATH, F_OK) < 0 ||
         file_read(SETUP_RECORD_PATH, RECORD_BYTES_MAX, &file, &ignored_err) < 0)
         return NULL;
-    struct json_object *record = json_tokener_parse(file.bytes);
-    if (setup_record_apply(record, &choices, &ignored_err) < 0) {
+    CLEANUP(setup_record_free) struct json_object *saved = json_tokener_parse(file.bytes);
+    if (setup_record_apply(saved, &choices, &ignored_err) < 0) {
         fputs("Warning: " SETUP_RECORD_PATH " is damaged, so setup cannot correct this cluster.\n",
               stderr);
-        setup_record_free(&record);
+        return NULL;
     }
+    /* Records are compared, so this one must have no key that is unknown here. */
+    struct json_object *record = json_object_new_object();
+    if (record)
+        setup_record_update(record, &choices);
     return record;
 }
 

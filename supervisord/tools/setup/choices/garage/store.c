@@ -41,28 +41,29 @@ static bool has_no_storage(const struct setup_machine *machine)
     return true;
 }
 
-static int prompt_directory(struct setup_choices *choices, struct err *err)
+static int propose_garage(struct setup_choices *choices, bool is_interactive, struct err *err)
 {
-    const char *problem;
-
     puts("No storage server runs on this machine, so regha will keep a copy of the images on each "
          "node,\nwith Garage. To use another storage, start setup again with --s3 or --directory.");
-    do {
+    for (;;) {
         snprintf(choices->store_directory, sizeof(choices->store_directory), DEFAULT_DIRECTORY);
-        if (setup_prompt_text("Directory for the images on each node", choices->store_directory,
+        if (is_interactive &&
+            setup_prompt_text("Directory for the images on each node", choices->store_directory,
                               sizeof(choices->store_directory), err) < 0)
             return -ECANCELED;
-        problem = setup_garage_config_validate_path(choices->store_directory);
-        if (problem)
-            printf("  the directory %s\n", problem);
-    } while (problem);
-    return 0;
+        const char *problem = setup_garage_config_validate_path(choices->store_directory);
+        if (!problem)
+            return 0;
+        printf("  the directory %s\n", problem);
+    }
 }
 
-static int prompt_plain_directory(struct setup_answers *answers, struct err *err)
+static int propose_directory(struct setup_answers *answers, bool is_interactive, struct err *err)
 {
     puts("One machine keeps its images in a directory, and can grow into a cluster later.");
     snprintf(answers->directory, sizeof(answers->directory), DEFAULT_PLAIN_DIRECTORY);
+    if (!is_interactive)
+        return 0;
     const int r = setup_prompt_text("Directory for the images", answers->directory,
                                     sizeof(answers->directory), err);
     setup_answers_remove_trailing_slashes(answers->directory);
@@ -81,13 +82,13 @@ static int offer_storage(const struct setup_machine *machine, struct setup_choic
             "%s has the Garage of a former cluster; to start over, run `reghactl reset`, "
             "which moves the data aside. To use that Garage, give its key with --access-key",
             former_directory);
-    if (!is_interactive || !has_no_storage(machine))
+    if (!has_no_storage(machine))
         return 0;
     if (choices->answers.node_count == 1)
-        return prompt_plain_directory(&choices->answers, err);
+        return propose_directory(&choices->answers, is_interactive, err);
     if (choices->answers.node_count < MANAGED_STORE_COPIES)
         return err_set(err, EINVAL, "no storage answers. " FEW_NODES_TEXT);
-    return prompt_directory(choices, err);
+    return propose_garage(choices, is_interactive, err);
 }
 
 /* Garage accepts only keys of this form. */
@@ -189,49 +190,6 @@ static int choose_for_move(const struct setup_machine *machine, struct setup_cho
     return r < 0 ? r : SETUP_GARAGE_STORE_MANAGED;
 }
 
-/* Several nodes cannot use the local directory of an adopted registry. */
-static int offer_storage_for_adoption(const struct setup_machine *machine,
-                                      struct setup_choices *choices, bool is_interactive,
-                                      struct err *err)
-{
-    if (!is_interactive || !has_no_storage(machine) ||
-        choices->answers.node_count < MANAGED_STORE_COPIES)
-        return err_set(err, EINVAL,
-                       "name a storage for all nodes, with --create-store, --directory or --s3; "
-                       "--directory %s keeps that directory, if all nodes mount it",
-                       machine->configured_values.directory);
-    choices->is_move_pending = true;
-    return prompt_directory(choices, err);
-}
-
-/* The takeover keeps the registry's storage, and only prepares a Garage beside it. */
-static int choose_for_takeover(const struct setup_machine *machine, struct setup_choices *choices,
-                               bool is_interactive, struct err *err)
-{
-    const char *configured = admin_garage_files_get_directory(machine->settings);
-    struct setup_answers *answers = &choices->answers;
-    const bool keeps_directory = answers->directory[0] != '\0';
-    int r = 0;
-
-    if (!keeps_directory)
-        memcpy(answers->directory, machine->configured_values.directory,
-               sizeof(answers->directory));
-    if (!choices->is_move_pending && !keeps_directory && answers->directory[0] != '\0' &&
-        answers->node_count > 1)
-        r = offer_storage_for_adoption(machine, choices, is_interactive, err);
-    choices->enables[SETUP_FEATURE_SHARED_CONFIG] |=
-        choices->is_move_pending && answers->node_count > 1;
-    if (r < 0 || choices->store_directory[0] == '\0')
-        return r < 0 ? r : SETUP_GARAGE_STORE_UNMANAGED;
-    setup_answers_remove_trailing_slashes(choices->store_directory);
-    if (configured && strcmp(configured, choices->store_directory) != 0)
-        return err_set(err, EEXIST, "the new storage is already in %s", configured);
-    if (!configured || !admin_shared_is_enabled())
-        choices->move_phase = SETUP_MOVE_PHASE_CREATE_STORE;
-    r = setup_garage_store_check_options(choices, err);
-    return r < 0 ? r : SETUP_GARAGE_STORE_MANAGED;
-}
-
 /* The saved cluster was about to move to its Garage, so the images can be restored right there. */
 static bool rebuilds_into_prepared_garage(const struct setup_machine *machine,
                                           const struct setup_choices *choices)
@@ -247,8 +205,6 @@ int setup_garage_store_choose(const struct setup_machine *machine, enum setup_st
     const char *configured = admin_garage_files_get_directory(machine->settings);
     char *directory = choices->store_directory;
 
-    if (choices->is_move_pending || step == SETUP_STEP_TAKE_OVER)
-        return choose_for_takeover(machine, choices, is_interactive, err);
     if (!is_storage_chosen(machine, choices)) {
         const int r = offer_storage(machine, choices, is_interactive, err);
         if (r < 0)
@@ -259,7 +215,7 @@ int setup_garage_store_choose(const struct setup_machine *machine, enum setup_st
         return choices->server.program && !machine->join
                    ? err_set(err, EINVAL, "--garage needs --create-store")
                    : SETUP_GARAGE_STORE_UNMANAGED;
-    if (directory[0] != '\0' && setup_step_is_move(step) && !uses_created_garage(machine))
+    if (directory[0] != '\0' && step == SETUP_STEP_MOVE && !uses_created_garage(machine))
         return choose_for_move(machine, choices, err);
     if (directory[0] != '\0' && setup_machine_is_configured(machine) &&
         strcmp(directory, configured ? configured : "") != 0)

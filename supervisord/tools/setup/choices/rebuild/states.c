@@ -7,6 +7,7 @@
 #include "supervisord/tools/admin/backup/adoption.h"
 #include "supervisord/tools/admin/backup/freeze.h"
 #include "supervisord/tools/admin/garage/files.h"
+#include "supervisord/tools/admin/migration/config.h"
 
 static size_t count_nodes(const struct admin_target *target, const struct setup_choices *given)
 {
@@ -33,7 +34,7 @@ static int end_takeover(const struct admin_target *target, const struct setup_ch
     if (count_nodes(target, given) == 1 || setup_choices_name_storage(given) ||
         admin_garage_files_get_directory(settings) ||
         strcmp(target->info.storage_driver, "filesystem") != 0) {
-        admin_change_remove(target->change, CLUSTER_STATE_TAKEOVER_PATH);
+        admin_change_remove(target->change, ADMIN_MIGRATION_TAKEOVER_MARKER);
         return 0;
     }
     fputs("Warning: this snapshot is from an unfinished takeover, so only this node will serve.\n"
@@ -41,7 +42,7 @@ static int end_takeover(const struct admin_target *target, const struct setup_ch
           stderr);
     if (settings->self_index == SETTINGS_NO_NODE)
         return 0;
-    return admin_change_put(target->change, CLUSTER_STATE_TAKEOVER_PATH,
+    return admin_change_put(target->change, ADMIN_MIGRATION_TAKEOVER_MARKER,
                             settings_get_local_node_name(settings), ADMIN_ACCESS_PUBLIC, err);
 }
 
@@ -53,14 +54,12 @@ static int end_following(struct admin_target *target, struct err *err)
     return r < 0 ? r : admin_freeze_set(target, false, err);
 }
 
-static int end_state(enum cli_state state, struct admin_target *target,
-                     const struct setup_choices *given, bool is_source, struct err *err)
+static int end_state(enum cli_state state, struct admin_target *target, bool is_source,
+                     struct err *err)
 {
     switch (state) {
     case CLI_STATE_ADOPTION:
         return admin_adoption_end_in_saved(target, err);
-    case CLI_STATE_TAKEOVER:
-        return end_takeover(target, given, err);
     case CLI_STATE_MOVE:
         return admin_freeze_set(target, false, err);
     case CLI_STATE_SECOND_SITE:
@@ -80,7 +79,10 @@ int setup_rebuild_states_end(struct admin_target *target, const struct setup_cho
 
     for (enum cli_state state = 0; r == 0 && state < CLI_STATE_COUNT; state++)
         if (cluster_state_is(target->registry, state))
-            r = end_state(state, target, given, is_source, err);
+            r = end_state(state, target, is_source, err);
+    if (r == 0 && target->registry == target->settings->registries &&
+        admin_change_get(target->change, ADMIN_MIGRATION_TAKEOVER_MARKER))
+        r = end_takeover(target, given, err);
     if (r == 0 && abandons_prepared_garage(target, given))
         r = admin_target_set_conf(target, "store.managed_directory", NULL, err);
     return r;

@@ -159,9 +159,6 @@ static void report(const struct setup_reset *reset, struct admin_call *call)
     if (reset->is_beside_old_registry)
         puts(
             "The old registry has all images. Next: run `reghactl reset --force` on the other nodes.");
-    else if (reset->undoes_adoption)
-        puts("Next: start the old registry with `systemctl enable --now docker-registry`, or run\n"
-             "`reghactl setup --adopt` again.");
     else
         puts("Next: run `reghactl setup`, or paste a join line.");
     if (!call->json)

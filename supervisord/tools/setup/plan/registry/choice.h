@@ -8,9 +8,9 @@
 #define SUPERVISORD_SETUP_PLAN_REGISTRY_CHOICE_H
 
 struct setup_registry_facts {
-    bool has_version_3;       /* That build is installed. */
-    bool has_default_program; /* So is the default of `registries.command`. */
-    bool has_fresh_config;    /* Setup writes config.yml. */
+    bool has_version_3; /* That build is installed. */
+    bool has_version_2;
+    bool has_fresh_config; /* Setup writes config.yml. */
     /* The cluster takes over from a registry whose images, clients or settings may need 2.8. */
     bool continues_version_2;
 };

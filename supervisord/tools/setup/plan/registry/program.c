@@ -56,9 +56,8 @@ static bool continues_version_2(const struct setup_choices *choices)
 {
     if (choices->adoption)
         return may_need_version_2(choices->adoption);
-    if (choices->drill)
-        return admin_registry_program_get_version(choices->drill->source.registry) == 2;
-    return choices->keeps_client_access; /* A takeover in place. */
+    return choices->drill &&
+           admin_registry_program_get_version(choices->drill->source.registry) == 2;
 }
 
 int setup_registry_program_stage(const struct setup_machine *machine,
@@ -72,14 +71,14 @@ int setup_registry_program_stage(const struct setup_machine *machine,
         return r;
     const struct setup_registry_facts facts = {
         .has_version_3 = admin_registry_program_is_installed(3),
-        .has_default_program = has_program(target.registry),
+        .has_version_2 = access(admin_registry_program_find(2), X_OK) == 0,
         .has_fresh_config = machine->needs_new_registry_config,
         .continues_version_2 = continues_version_2(choices)};
     if (!setup_registry_choice_is_version_3(&facts)) {
-        if (facts.has_version_3 && target.registry->major_version == 2)
+        if (facts.has_version_3)
             fputs("keep Distribution 2.8; `reghactl registry upgrade` moves to version 3 later\n",
                   change->call->out);
-        return 0;
+        return admin_registry_program_select(&target, 2, err);
     }
     if (facts.continues_version_2 && choices->adoption &&
         choices->adoption->images.has_legacy_images)

@@ -101,15 +101,12 @@ __attribute__((format(printf, 2, 3))) static struct setup_firewall_rule
 find_ufw_rule(const char *rules, const char *format, ...)
 {
     struct setup_firewall_rule rule = {.is_present = false};
-    char line[SETUP_FIREWALL_COMMAND_BYTES + 1];
     va_list args;
 
     va_start(args, format);
     vsnprintf(rule.command, sizeof(rule.command), format, args);
     va_end(args);
-    snprintf(line, sizeof(line), "%s\n", rule.command);
     rule.is_present = has_rule(rules, rule.command);
-    rule.is_verbatim = strstr(rules, line) != NULL;
     return rule;
 }
 

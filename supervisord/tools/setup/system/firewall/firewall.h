@@ -28,7 +28,6 @@ enum setup_firewall_scope {
 struct setup_firewall_rule {
     char command[SETUP_FIREWALL_COMMAND_BYTES]; /* Adds the rule. */
     bool is_present;
-    bool is_verbatim; /* ufw has it without a comment or a further condition. */
     bool is_withheld;
     bool is_restricted;  /* The operator's rules withhold it in every scope. */
     bool is_for_cutover; /* The cluster does not have the port yet. */

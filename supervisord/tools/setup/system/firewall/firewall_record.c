@@ -91,56 +91,6 @@ static bool parse_source(const char *command, struct address *ret_address)
     return count == 1 && address_parse(host, ret_address) == 0;
 }
 
-/*
- * regha 0.4.0 kept no record. A node's rules count as its work only if they name ports, and if all of
- * them and the rule for multicast adverts exist in setup's exact form.
- */
-static bool is_from_earlier_setup(const struct setup_firewall *firewall,
-                                  const struct setup_firewall_rule *rule)
-{
-    struct address source, other_source;
-    bool has_multicast_rule = false;
-
-    if (!parse_source(rule->command, &source) || !strstr(rule->command, " port "))
-        return false;
-    for (size_t i = 0; i < firewall->rule_count; i++) {
-        const struct setup_firewall_rule *other = &firewall->rules[i];
-
-        if (string_has_prefix(other->command, SETUP_FIREWALL_MULTICAST_RULE))
-            has_multicast_rule |= other->is_verbatim;
-        if (parse_source(other->command, &other_source) &&
-            address_is_same(&source, &other_source) && !other->is_verbatim)
-            return false;
-    }
-    return has_multicast_rule;
-}
-
-static bool has_earlier_rules(const struct setup_firewall *firewall)
-{
-    for (size_t i = 0; i < firewall->rule_count; i++)
-        if (is_from_earlier_setup(firewall, &firewall->rules[i]))
-            return true;
-    return false;
-}
-
-/* An upgrade must not open a port to clients, so only the nodes' missing rules get no line. */
-static int begin_record(struct record *record, const struct setup_firewall *firewall,
-                        struct err *err)
-{
-    struct address source;
-    int r = 0;
-
-    for (size_t i = 0; r == 0 && i < firewall->rule_count; i++) {
-        const struct setup_firewall_rule *rule = &firewall->rules[i];
-
-        if (is_from_earlier_setup(firewall, rule))
-            r = set_mark(record, rule->command, MARK_EARLIER, err);
-        else if (!parse_source(rule->command, &source))
-            r = set_mark(record, rule->command, MARK_FOREIGN, err);
-    }
-    return r < 0 ? r : save_record(record, err);
-}
-
 static bool is_own(struct record *record, const char *command)
 {
     const char *line = find_line(record, command);
@@ -183,8 +133,6 @@ static int add_rules(struct setup_firewall *firewall, bool is_requested, struct 
     CLEANUP(close_record) struct record record = {.lock_fd = -1};
     int r = open_record(&record, get_path(firewall), err);
 
-    if (r == 0 && !has_record(firewall))
-        r = begin_record(&record, firewall, err);
     if (r == 0 && is_requested)
         r = set_mark(&record, REQUESTED, MARK_OWN, err);
     if (r == 0 && is_requested)
@@ -207,7 +155,7 @@ static int add_rules(struct setup_firewall *firewall, bool is_requested, struct 
 
 bool setup_firewall_record_is_followed(const struct setup_firewall *firewall)
 {
-    return has_record(firewall) || has_earlier_rules(firewall);
+    return has_record(firewall);
 }
 
 int setup_firewall_record_open(struct setup_firewall *firewall, struct err *err)

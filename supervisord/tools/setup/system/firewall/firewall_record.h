@@ -7,8 +7,8 @@
  * rule without a line is added automatically, so a rule that the operator deletes stays deleted.
  * The exception is ">": the operator has requested the rule, but it waits for an adoption's cutover.
  *
- * Rules in the form of 0.4.0 also begin a record. Such a record lacks the line "+ requested", and only follows
- * the node list. The operator may have typed those rules, so they have the mark "~", and outlast a reset.
+ * A record without the line "+ requested" only follows the node list. The operator may have typed its rules,
+ * so they have the mark "~", and outlast a reset.
  */
 #ifndef SUPERVISORD_SETUP_SYSTEM_FIREWALL_FIREWALL_RECORD_H
 #define SUPERVISORD_SETUP_SYSTEM_FIREWALL_FIREWALL_RECORD_H

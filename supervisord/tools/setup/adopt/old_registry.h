@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* old_registry - the docker-registry that a machine has before regha. Changes nothing. */
-#ifndef SUPERVISORD_SETUP_ADOPT_TAKEOVER_OLD_REGISTRY_H
-#define SUPERVISORD_SETUP_ADOPT_TAKEOVER_OLD_REGISTRY_H
+#ifndef SUPERVISORD_SETUP_ADOPT_OLD_REGISTRY_H
+#define SUPERVISORD_SETUP_ADOPT_OLD_REGISTRY_H
 
 #include "supervisord/distribution/registry_yaml.h"
 #include "supervisord/tools/backup/location.h"
@@ -24,8 +24,5 @@ bool setup_old_registry_has_same_storage(const struct registry_config_info *a,
                                          const struct registry_config_info *b);
 
 bool setup_old_registry_is_running(const struct setup_old_registry *old);
-
-/* Fails unless setup can stop the registry, and config.yml has all its settings. */
-int setup_old_registry_check_unit(const struct setup_old_registry *old, struct err *err);
 
 #endif

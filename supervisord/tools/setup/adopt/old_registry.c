@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "supervisord/tools/setup/adopt/takeover/old_registry.h"
+#include "supervisord/tools/setup/adopt/old_registry.h"
 
 #include <errno.h>
 #include <string.h>
@@ -10,8 +10,6 @@
 #include "supervisord/tools/setup/model/config.h"
 #include "supervisord/tools/setup/system/command.h"
 #include "supervisord/tools/setup/system/directory.h"
-
-#define PROPERTIES_BYTES 8192
 
 int setup_old_registry_load(struct setup_old_registry *ret_old, struct err *err)
 {
@@ -56,35 +54,4 @@ bool setup_old_registry_is_running(const struct setup_old_registry *old)
 {
     return setup_command_check_unit_state("is-active", SETUP_CONFIG_REGISTRY_UNIT) ||
            setup_machine_is_listening(old->info.port);
-}
-
-static bool has_settings_in_unit(void)
-{
-    char text[PROPERTIES_BYTES];
-
-    if (!setup_command_has_systemd() ||
-        !setup_command_query(text, sizeof(text),
-                             "systemctl show --property=ExecStart,Environment,EnvironmentFiles %s",
-                             SETUP_CONFIG_REGISTRY_UNIT))
-        return false;
-    return strstr(text, "REGISTRY_") || strstr(text, "EnvironmentFiles=/") ||
-           (strstr(text, "argv[]=") && !strstr(text, " " SETUP_CONFIG_REGISTRY_PATH " "));
-}
-
-int setup_old_registry_check_unit(const struct setup_old_registry *old, struct err *err)
-{
-    /* It would keep accepting pushes during the last copy. */
-    if (!setup_command_check_unit_state("is-active", SETUP_CONFIG_REGISTRY_UNIT) &&
-        setup_machine_is_listening(old->info.port))
-        return err_set(err, EBUSY,
-                       "a program other than " SETUP_CONFIG_REGISTRY_UNIT
-                       " listens on port %u; stop it first",
-                       old->info.port);
-    /* Those settings can be the login, or the real storage. */
-    if (has_settings_in_unit())
-        return err_set(err, ENOTSUP,
-                       SETUP_CONFIG_REGISTRY_UNIT
-                       " has its own environment or configuration file; move those settings "
-                       "to " SETUP_CONFIG_REGISTRY_PATH " first");
-    return 0;
 }
