@@ -4,7 +4,8 @@
 set(units reghad.service regha-vrrp.service regha-net.service regha-launcher.service regha-issuer.service
   regha-orphan.service regha-drain.service regha-registry@.service regha-restart.service regha-restart.path
   regha-requirements.service regha-requirements.timer regha-requirements.path
-  regha-renew.service regha-renew.timer regha-certbot.service regha-sync.service regha-sync.path
+  regha-renew.service regha-renew.timer regha-certbot.service regha-finish-gc.service
+  regha-sync.service regha-sync.path
   regha-store.service regha-store.path regha-renew.path regha-monitor.service regha-monitor.path
   regha-backup.service regha-backup.path regha-proxy.service regha-proxy-update.service regha-proxy-update.path
   regha-proxy-update.timer)

@@ -19,8 +19,15 @@ storage:
     disable: true # clients need not reach the storage
   delete:
     enabled: true
+auth:
+  htpasswd:
+    realm: registry
+    path: /etc/docker/registry/htpasswd
 http:
   addr: :5000
+  tls:
+    certificate: /etc/docker/registry/tls.crt
+    key: /etc/docker/registry/tls.key
   draintimeout: 1h # longest time for a stopping registry to finish transfers
   http2:
     disabled: true # with TLS, HTTP/1.1 takes less CPU time

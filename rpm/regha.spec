@@ -57,6 +57,8 @@ storage or a shared directory.
 %cmake_install
 install -d %{buildroot}%{_sysconfdir}/regha/credentials
 
+%pre -f etc/before-upgrade
+
 # The systemd macros are not used, because they restart all units at once and stop regha-drain.service,
 # which would hand the VIPs to another node.
 %post

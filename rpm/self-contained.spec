@@ -31,6 +31,11 @@ their versions and licenses.
 %install
 cp -al "%{regha_root}/." "%{buildroot}"
 
+%pre -p <lua>
+assert(os.execute([==[
+%include %{regha_before_upgrade}
+]==]))
+
 %post -p <lua>
 -- The default label lib_t suits the libraries, but does not let systemd start the programs as services.
 assert(os.execute([[

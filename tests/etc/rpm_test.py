@@ -31,6 +31,8 @@ def make(top):
         (top / folder).mkdir()
     for file in " ".join(re.findall(r"^%(?:license|doc) (.*)", spec.read_text(), re.MULTILINE)).split():
         shutil.copy(ROOT / file, top / name)
+    (top / name / "etc").mkdir()
+    shutil.copy(ROOT / "etc/before-upgrade", top / name / "etc")
     run("tar", "-C", top, "-czf", top / f"SOURCES/{name}.tar.gz", name, seconds=None)
     defines = [word for macro in {"_topdir": top, **MACROS}.items() for word in ("--define", "%s %s" % macro)]
     run("rpmbuild", "-bb", "--nodeps", *defines, spec, env={**os.environ, "HOME": str(top)}, seconds=None)

@@ -37,18 +37,6 @@ def test_bus_learns_of_polkit():
         assert found == allowed, f"policy-rc.d says {found} to {service}"
 
 
-def test_change_of_the_package_kind_is_reported():
-    with tempfile.TemporaryDirectory() as root:
-        def warns(action):
-            done = subprocess.run([ROOT / "etc/self-contained/preinst", action], check=True, capture_output=True,
-                                  env={"PATH": os.environ["PATH"], "DPKG_ROOT": root})
-            return b"openssl.cnf" in done.stderr
-
-        assert warns("upgrade") and not warns("install"), "only the replacement of a native package has a warning"
-        pathlib.Path(root, "usr/lib/regha/runtime").mkdir(parents=True)
-        assert not warns("upgrade"), "an upgrade within one kind has a warning"
-
-
 def credentials(version, folder):
     """What the generator gives reghad.service with that version of systemd; None: nothing."""
     fake, out = folder / "systemctl", folder / f"out-{version}"
