@@ -249,6 +249,7 @@ static void init_registry(struct world_fixture *fixture)
         .disk_count = 1,
         .disks = {{"/srv/minio", {{600, 1000}, {70, 80}}, {.level = FREE_SPACE_OK}, ""}},
         .level = FREE_SPACE_OK};
+    registry->settings.is_gc_interval_set = registry->settings.is_backup_interval_set = true;
     registry->settings.start_timeout_ns = 10 * NS_PER_S;
     registry->settings.params.drain_timeout_ns = 30 * NS_PER_S;
     registry->has_launcher_status = registry->should_run = registry->is_config_read = true;

@@ -1,5 +1,5 @@
 version: 0.1
-storage: inmemory
+storage: {gcs: {bucket: registry}}
 http:
   addr: ":5004"
   host: https://other.example:5004

@@ -1,3 +1,3 @@
 version: 0.1
-storage: inmemory
+storage: {gcs: {bucket: registry}}
 http: {addr: ":443", secret: abc}

@@ -1,3 +1,3 @@
 version: 0.1
-storage: inmemory
+storage: {gcs: {bucket: registry}}
 http: {addr: "10.0.0.77:5003", secret: s}

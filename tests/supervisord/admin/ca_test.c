@@ -78,7 +78,13 @@ static void test_renews_after_two_thirds_of_the_lifetime(void **state)
 
 static void test_follows_a_changed_vip(void **state)
 {
+    struct admin_ca_names permitted = {.count = 0};
+
     (void)state;
+    assert_int_equal(admin_ca_add_name(&permitted, "10.0.0.100", &err), 0);
+    assert_int_equal(admin_ca_add_name(&permitted, "fd00::100", &err), 0);
+    assert_int_equal(admin_ca_add_name(&permitted, "registry.example", &err), 0);
+    assert_int_equal(admin_ca_create(&ca, &permitted, START, &err), 0);
     assert_int_equal(renew_if_due(START, "10.0.0.100", "registry.example"), 1);
     assert_int_equal(renew_if_due(START, "FD00:0::100/64", NULL), 1);
     assert_int_equal(renew_if_due(START, "fd00::100", NULL), 0);

@@ -407,7 +407,6 @@ static bool inject_registry_fault(int code)
         registry_probe->certificate_expiry_s = world->wall_ns / NS_PER_S - 60;
         return true;
     case HEALTH_CODE_NAME_MISSING:
-        registry->settings.requires_login = true;
         registry->settings.issuer_port = 5002;
         return true;
     case HEALTH_CODE_NAME_UNRESOLVED:
@@ -649,7 +648,7 @@ static bool inject_gc_fault(int code)
         return true;
     case HEALTH_CODE_GC_UNSCHEDULED:
     case HEALTH_CODE_BACKUP_MISSING:
-        registry->settings.requires_login = true;
+        registry->settings.is_gc_interval_set = registry->settings.is_backup_interval_set = false;
         return true;
     case HEALTH_CODE_BACKUP_FAILED:
         registry->backup_failure = (struct err){"/srv/backup has no backup"};

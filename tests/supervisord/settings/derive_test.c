@@ -378,8 +378,9 @@ static void test_derives_probe_for_each_storage_type(void **state)
         snprintf(
             text, sizeof(text),
             NODES ROUTER
-            "registries = ( { config = \"/etc/docker/registry/%s\"; require_login = false; } );",
-            rows[i].config);
+            "registries = ( { config = \"/etc/docker/registry/%s\"; require_login = false; %s } );",
+            rows[i].config,
+            strcmp(rows[i].config, "folder.yml") == 0 ? "store = { kind = \"directory\"; };" : "");
         struct settings *settings = parse_settings(text, &fixture);
         assert_non_null(settings);
         const struct probe_params *registry = find_probe(settings, "registry-read");

@@ -25,7 +25,7 @@
 #include "tests/supervisord/host_fixture.h"
 
 #define ROOT           "../../.."
-#define YAML_DIR       "tests/golden/settings"
+#define YAML_DIR       "tests/golden/settings/documents"
 #define FILE_MAX_BYTES (1024 * 1024)
 #define BLOCK_BYTES    16384
 #define FENCE          "```"

@@ -40,7 +40,7 @@ static const char *render_registry_config(const struct setup_answers *answers)
     return output;
 }
 
-/* The example file must contain exactly the generated configuration. */
+/* The example adds TLS and a login, which setup adds in later steps. */
 static void test_docs_match_generated_config(void **state)
 {
     struct file file;
@@ -49,7 +49,11 @@ static void test_docs_match_generated_config(void **state)
     (void)state;
     (void)render_registry_config(&sample_answers);
     assert_int_equal(file_read(EXAMPLE, 1 << 20, &file, &err), 0);
-    assert_non_null(strstr(file.bytes, output));
+    const char *position = file.bytes;
+    for (const char *line = strtok(output, "\n"); line; line = strtok(NULL, "\n")) {
+        position = strstr(position, line);
+        assert_non_null(position);
+    }
     file_free(&file);
 }
 

@@ -1,0 +1,1 @@
+../../../../etc/registry-minio.yml
