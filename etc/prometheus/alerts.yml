@@ -265,7 +265,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The registry on {{ $labels.instance }} no longer requires a login"
-          description: "Anyone who reaches it can pull, push and delete images. Restore the auth section of config.yml."
+          description: "It is open to anyone, or regha no longer starts it. Restore the auth section of config.yml."
           runbook: "man regha-troubleshoot, entry ReghaLoginLost"
           runbook_url: "man/regha-troubleshoot.7.md#reghaloginlost"
       - alert: ReghaCertificateExpiring

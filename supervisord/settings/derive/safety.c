@@ -72,6 +72,6 @@ void settings_safety_apply(struct defaults_context *defaults, struct settings_re
         settings_safety_has_undeclared_storage(defaults->settings, registry, info))
         report_config_error(
             defaults, path,
-            "%s uses the storage driver \"%s\", so each node would have other images: use S3, or mount one directory on all nodes and set store.kind = \"directory\"",
+            "%s uses the storage driver \"%s\", so each node would have other images: use S3, or the driver \"filesystem\" on a directory that all nodes mount, and set store.kind = \"directory\"",
             path, info->storage_driver);
 }

@@ -9,6 +9,7 @@
 
 #include "base/macro.h"
 #include "supervisord/tools/admin/check/intent.h"
+#include "supervisord/tools/admin/proxy/access.h"
 #include "supervisord/tools/admin/revisions/rule.h"
 
 static void rules_for_the_protocol_control_no_access(void **state)
@@ -25,7 +26,7 @@ static void rules_for_the_protocol_control_no_access(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
-        if (admin_check_intent_may_control_access(texts[i]))
+        if (admin_proxy_access_may_be_controlled(texts[i]))
             fail_msg("%s", texts[i]);
 }
 
@@ -55,7 +56,7 @@ static void any_other_rule_may_control_access(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
-        if (!admin_check_intent_may_control_access(texts[i]))
+        if (!admin_proxy_access_may_be_controlled(texts[i]))
             fail_msg("%s", texts[i]);
 }
 

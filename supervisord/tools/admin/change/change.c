@@ -13,6 +13,7 @@
 #include "supervisord/tools/admin/cache/upstream.h"
 #include "supervisord/tools/admin/change/local.h"
 #include "supervisord/tools/admin/check/intent.h"
+#include "supervisord/tools/admin/proxy/access.h"
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/backup_reach.h"
 #include "supervisord/tools/admin/config/clients.h"
@@ -265,7 +266,7 @@ static int check_rules_still_apply(const struct admin_change *change,
     struct registry_config_info former;
 
     if (!rules || !has_proxy_rules(settings) || settings->registries[0].has_node_proxy ||
-        !admin_check_intent_may_control_access(rules->data) ||
+        !admin_proxy_access_may_be_controlled(rules->data) ||
         admin_stage_parse_registry(&change->base, &settings->registries[0].params, &former, err) <
             0 ||
         !former.has_node_proxy)

@@ -18,7 +18,4 @@ struct admin_check_intent_side {
 bool admin_check_intent_must_keep(const struct admin_check_intent_side *before,
                                   const struct admin_check_intent_side *after);
 
-/* Whether the nginx rules have any directive that is not known to leave all access as it is. */
-bool admin_check_intent_may_control_access(const char *rules);
-
 #endif

@@ -93,7 +93,8 @@ static int convert_registry(const struct conversion *conversion)
         admin_stage_parse_registry(conversion->files, &registry->params, &info, &ignored_err) < 0)
         return r;
     if (info.is_open && !is_set(conversion, &registry->requires_login) &&
-        (!info.is_pull_through_cache || info.upstream.has_login))
+        (!info.is_pull_through_cache ||
+ (info.upstream.has_login && !registry->allowed_networks.is_set)))
         r = set_key(conversion, "require_login", "false");
     if (r == 0 && settings_safety_has_undeclared_storage(conversion->settings, registry, &info))
         r = set_key(conversion, "store.kind", "\"directory\"");
@@ -120,4 +121,20 @@ int admin_migration_config_convert(struct admin_snapshot *files, struct arena *a
 int admin_migration_config_stamp(struct admin_snapshot *files, struct arena *arena, struct err *err)
 {
     return edit_registries(files, arena, name_default_program, err);
+}
+
+int admin_migration_config_check_shared(const struct settings *settings, struct err *err)
+{
+    for (size_t i = 0; i < settings->registry_count; i++) {
+        const struct settings_registry *registry = &settings->registries[i];
+
+        if (!value_origin_is_set_in_file(settings->origins, registry->params.argv) &&
+            admin_registry_program_get_version(registry) == 3)
+            return err_set(err, EPERM,
+                           "the cluster's regha.conf does not name the program of registry %s; on a "
+                           "member, add the line for command that `reghad -t --dump` prints, run "
+                           "`reghactl apply`, and get a new join line",
+                           registry->params.name);
+    }
+    return 0;
 }

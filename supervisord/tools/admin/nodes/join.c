@@ -147,7 +147,9 @@ static int parse_files(struct admin_join *join, struct err *err)
 
     if (r == 0 && !join->shared)
         r = admin_migration_config_convert(&join->files, join->arena, err);
-    return r < 0 ? r : admin_stage_parse(&join->files, stderr, &join->settings, err);
+    if (r == 0)
+        r = admin_stage_parse(&join->files, stderr, &join->settings, err);
+    return r == 0 && join->shared ? admin_migration_config_check_shared(join->settings, err) : r;
 }
 
 int admin_join_compare(struct admin_join *join, struct err *err)

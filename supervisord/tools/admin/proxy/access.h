@@ -5,6 +5,9 @@
 
 #include "base/err.h"
 
+/* Whether the nginx rules have any directive that is not known to leave all access as it is. */
+bool admin_proxy_access_may_be_controlled(const char *rules);
+
 /* Records for reghad whether any rule may refuse clients, which then must not bypass nginx. */
 int admin_proxy_access_record(const char *cluster_rules, struct err *err);
 

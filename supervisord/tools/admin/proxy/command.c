@@ -186,8 +186,8 @@ int admin_proxy_command_rules(struct admin_call *call, struct err *err)
     if (rules.is_forced)
         fputs("Warning: with --force, " FORCE_WARNING "\n", call->out);
     /* The former rules count too, because the removal of an `allow` takes access away. */
-    const bool must_keep = !path || admin_check_intent_may_control_access(rules.to) ||
-                           admin_check_intent_may_control_access(config.rules);
+    const bool must_keep = !path || admin_proxy_access_may_be_controlled(rules.to) ||
+                           admin_proxy_access_may_be_controlled(config.rules);
     CLEANUP(admin_check_trial_fini)
     struct admin_check_trial trial = {.call = call,
                                       .mode = must_keep ? ADMIN_CHECK_TRIAL_WARN
@@ -199,7 +199,7 @@ int admin_proxy_command_rules(struct admin_call *call, struct err *err)
     r = run_change(call, &config, commit_rules, &rules, err);
     if (r < 0)
         return r;
-    if (admin_check_intent_may_control_access(rules.to))
+    if (admin_proxy_access_may_be_controlled(rules.to))
         fprintf(call->out,
                 "These rules can refuse clients, so only the nodes reach ports %u and %u.\n",
                 config.info.port, config.info.issuer_port);

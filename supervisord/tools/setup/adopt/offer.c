@@ -54,8 +54,9 @@ static int prompt_for_adoption(const struct setup_old_registry *old,
     printf("This machine's docker-registry has images in %s.\n"
            "`reghactl adopt` builds the cluster beside it, and replaces it after a confirmation.\n",
            old->location.name);
-    *ret_is_accepted =
-        setup_prompt_confirm("Import them, with its users and its certificate?", true);
+    /* A script stops beside a running registry, and continues beside a stopped one. */
+    *ret_is_accepted = setup_prompt_confirm("Import them, with its users and its certificate?",
+                                            setup_old_registry_is_running(old));
     if (*ret_is_accepted && changes_client_access(given))
         return err_set(err, EINVAL,
                        "an adoption keeps the clients' access; run `reghactl adopt` now, and setup "

@@ -38,19 +38,24 @@ static bool joins_with_token(const struct setup_options *options)
     return options->join_source && strcmp(options->join_source, "-") == 0;
 }
 
+static bool can_ask(const struct setup_options *options)
+{
+    return !options->assume_yes && !options->dry_run &&
+           (setup_prompt_has_terminal() ||
+            (joins_with_token(options) && setup_prompt_reopen_terminal()));
+}
+
+/* On a node that is already set up, the operator may have removed a rule on purpose. */
 static void offer_firewall_rules(struct setup_facts *facts)
 {
-    const struct setup_options *options = facts->options;
-
-    if (facts->firewall.missing_count == 0 || facts->opens_firewall || options->assume_yes ||
-        options->dry_run)
+    if (facts->firewall.missing_count == 0 || facts->opens_firewall)
         return;
-    if (!setup_prompt_has_terminal() &&
-        !(joins_with_token(options) && setup_prompt_reopen_terminal()))
+    facts->opens_firewall = !setup_machine_is_configured(facts->machine);
+    if (!can_ask(facts->options))
         return;
     printf("\n%s is active, and the cluster needs these rules:\n", facts->firewall.name);
     setup_firewall_print(&facts->firewall, "", stdout);
-    facts->opens_firewall = setup_prompt_confirm("Add them?", true);
+    facts->opens_firewall = setup_prompt_confirm("Add them?", facts->opens_firewall);
 }
 
 /* Clients that work now would all fail, because they could not get a token. */

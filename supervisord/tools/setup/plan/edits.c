@@ -276,16 +276,17 @@ static int edit_regha_config(char **text, const struct setup_machine *machine,
     return r;
 }
 
-/* Load balancing needs the declaration that a directory is the same on all nodes. */
+/* Several nodes need the declaration that the directory is the same on all of them. */
 static int declare_directory_shared(char **text, const struct setup_machine *machine,
                                     const struct setup_answers *answers, struct err *err)
 {
-    if (answers->directory[0] == '\0')
+    const bool is_configured = setup_machine_is_configured(machine);
+
+    if (answers->directory[0] == '\0' ||
+        (is_configured && !setup_machine_has_other_storage(machine, answers)))
         return 0;
-    if (setup_machine_is_configured(machine) &&
-        (!setup_machine_has_other_storage(machine, answers) ||
-         machine->settings->registries[0].mode != RUN_MODE_ACTIVE_ACTIVE))
-        return 0;
+    if (is_configured && machine->settings->registries[0].mode != RUN_MODE_ACTIVE_ACTIVE)
+        return settings_edit_set_string(text, "registries[0].store.kind", "directory", err);
     return settings_edit_set(text, "registries[0].share", "true", err);
 }
 
@@ -552,5 +553,7 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
         r = setup_registry_program_stage(machine, choices, change, err);
     if (r >= 0 && !setup_machine_is_configured(machine))
         r = declare_open_registry(change, err);
+    if (r >= 0 && choices->enables[SETUP_FEATURE_SHARED_CONFIG] && !change->is_shared)
+        r = admin_migration_config_stamp(&change->files, change->arena, err);
     return MIN(r, 0);
 }
