@@ -18,9 +18,6 @@ OPEN = f"{COMMAND} require_login = false;"
 BUCKET = "storage: {s3: {bucket: b, region: r, accesskey: a, secretkey: s, regionendpoint: 'http://127.0.0.1:9000'}}\n"
 DIRECTORY = "storage: {filesystem: {rootdirectory: /srv}}\n"
 LOGIN = "auth: {htpasswd: {realm: r, path: /etc/docker/registry/htpasswd}}\n"
-LOGIN_VARIABLES = (
-    'environment = ( "REGISTRY_AUTH_HTPASSWD_REALM=r", "REGISTRY_AUTH_HTPASSWD_PATH=/etc/docker/registry/htpasswd" );'
-)
 CACHE = f"{DIRECTORY}proxy:\n  remoteurl: http://127.0.0.1:1\n"
 UPSTREAM_LOGIN = "  username: u\n  password: p\n"
 SECOND_NODE = '{ name = "n2"; address = "192.0.2.12"; }'
@@ -28,7 +25,6 @@ WITNESS = '{ name = "n2"; address = "192.0.2.12"; witness = true; }'
 
 CASES = {
     "login": (COMMAND, BUCKET + LOGIN, SECOND_NODE, None),
-    "login_in_variables": (COMMAND + LOGIN_VARIABLES, BUCKET, SECOND_NODE, None),
     "open": (COMMAND, BUCKET, SECOND_NODE, "require_login = false"),
     "open_by_choice": (OPEN, BUCKET, SECOND_NODE, None),
     "cache": (COMMAND, CACHE, SECOND_NODE, None),

@@ -49,7 +49,7 @@ class GarageUnit(unittest.TestCase):
         for count in (1, 2):
             self.template.write_text(self.template.read_text() + CORRECTION)
             self.run_script("check", *PATHS, status=1)
-            self.assertEqual(self.run_script("upgrade"), "")
+            self.assertEqual("saved the former unit" in self.run_script("upgrade"), count == 1)
             self.run_script("check", *PATHS)
             self.assertEqual(self.unit.read_text().count(CORRECTION), count)
         self.assertIn("\nExecStart=/usr/bin/garage --config", self.unit.read_text())
@@ -59,7 +59,7 @@ class GarageUnit(unittest.TestCase):
     def test_edits_of_the_former_unit_are_never_lost(self):
         edited = self.kept[UNIT].replace("[Service]\n", "[Service]\nMemoryMax=3G\n")
         self.unit.write_text(edited)
-        self.assertIn("was edited", self.run_script("upgrade"))
+        self.assertIn("move any edits into a drop-in", self.run_script("upgrade"))
         self.run_script("check", *PATHS)
         self.run_script("check", PATHS[0], "/srv/other", status=1)
         self.run_script("check", "/opt/garage", PATHS[1], status=1)

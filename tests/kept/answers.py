@@ -6,7 +6,7 @@ import re
 from registry_client import RegistryClient
 
 SHOWN = ("show info", "show health", "show nodes", "show routers", "show vips", "show guard", "show timers",
-         "show probes", "show probes store", "show breakers", "show bundle", "bundle show", "bundle history",
+         "show probes", "show probes store", "show breakers", "show bundle", "bundle show",
          "show registries", "show gc", "show shares", "show cluster",
          "show processes", "show history", "show events", "show errors", "show config", "show env", "show version")
 # What is one's own: a name, a time, a bound of a bucket.

@@ -13,7 +13,7 @@ import struct
 
 import pytest
 
-from kept import stage
+from kept import breaks, stage
 from kept.releases import STAGE_MARKS, releases_with
 from kept.stage import check
 from kernel import now_ns
@@ -52,7 +52,7 @@ def inside(pid):
 
 def test_disk(nodes):
     """Bundles and what people said: a registry runs with the files that were agreed on, not with those in /etc."""
-    configuration = (nodes.kept / "node/regha.conf").read_text()
+    configuration = breaks.read_text(nodes.kept / "node/regha.conf")
     nodes.write("/etc/regha/regha.conf", configuration.replace("vrid = 51;", 'vrid = 51; advert_interval = "1s";'))
     for node in nodes.nodes:
         put(node, nodes.kept / node.name / "var/lib/regha", node.root / "var/lib/regha", "regha")
@@ -66,9 +66,6 @@ def test_disk(nodes):
         found = node.ctl_json("show", "bundle")[0]
         check(f"the bundle of {node.name}", all(found[key] == wanted[key] for key in ("generation", "digest")), found)
         check(f"no trouble on {node.name}", not node.metric("regha_bundle_damaged_total") and not found["blank"], found)
-    history = [[each["generation"], each["digest"]] for each in first.ctl_json("bundle", "history")]
-    check("the history", history == [[each["generation"], each["digest"]]
-                                     for each in json.loads((nodes.kept / "n1/history.json").read_text())], history)
     wait_for("the registry", lambda: first.ctl_json("show", "registries")[0]["state"] == "running")
     runs = first.ctl_json("show", "registries")[0]
     check("it runs with what was agreed on", runs["digest"] == wanted["digest"] and runs["readonly"], runs)

@@ -7,7 +7,7 @@ import xml.etree.ElementTree
 import garage
 import oci
 from gc_clients import Image
-from kept import peers_stage, speaker, stage
+from kept import breaks, peers_stage, speaker, stage
 from lab import CLIENT
 
 ROOT = "docker/registry/v2"
@@ -16,7 +16,6 @@ CURL = ("curl", "-sSf", "--fail-early", "--aws-sigv4", f"aws:amz:{garage.REGION}
         f"{garage.ACCESS_KEY}:{garage.SECRET_KEY}", "-H", "x-amz-content-sha256:UNSIGNED-PAYLOAD")
 INTENT, LOCKS, REMOVED, RETENTION = (f"{ROOT}/regha/gc-{name}" for name in ("intent", "locks/", "removed", "retention"))
 CLOSE, OPEN, KEEP_UNTIL_RECOVERED = 1, 3, 4  # kinds of gc orders
-UNRECOVERED_PAUSE = 14  # the tag of an item in a frame
 MARKER = "var/lib/regha/gc-closed"
 
 
@@ -26,7 +25,7 @@ class Stage(stage.Stage):
     def configure(self):
         files = self.kept / self.directory
         self.write("/etc/docker/registry/config.yml", (files / "registry.yml").read_text(), 0o640, "docker-registry")
-        self.write("/etc/regha/regha.conf", (files / "regha.conf").read_text())
+        self.write("/etc/regha/regha.conf", breaks.read_text(files / "regha.conf"))
         self.write("/etc/regha/cluster.key", (self.kept / "cluster.key").read_text(), 0o600, owner="regha")
 
     def _set_up(self):
@@ -101,11 +100,6 @@ def recorded_frame(nodes, former, name):
 def images(nodes):
     return {name: Image(**{**image, "blobs": [bytes.fromhex(blob) for blob in image["blobs"]]})
             for name, image in json.loads(sample(nodes, "images.json")).items()}
-
-
-def send_order(nodes, former, name):
-    result, refusal = former.ask(speaker.GC, recorded(nodes, f"order-{name}"))
-    stage.check(f"the order {name} is accepted", result == 0, refusal)
 
 
 def start_with_marker(nodes, node, marker, path=MARKER):

@@ -2,7 +2,6 @@
 """A registry on Garage survives an upgrade in the middle of a collection: the gc files, orders and commands."""
 import json
 import re
-import struct
 import time
 
 import pytest
@@ -10,20 +9,18 @@ import pytest
 import garage
 import oci
 from gc_clients import Client
-from kept import garage_stage, node_checks, script, speaker
+from kept import garage_stage, node_checks, script
 from kept.garage_stage import (
     INTENT,
     LOCKS,
     MARKER,
     REMOVED,
     RETENTION,
-    UNRECOVERED_PAUSE,
     blob_key,
     images,
     recorded,
     recorded_frame,
     sample,
-    send_order,
     start_with_marker,
 )
 from kept.releases import STAGE_MARKS, releases_with
@@ -32,9 +29,6 @@ from kept.stage import check
 from waiting import wait_for
 
 pytestmark = [*STAGE_MARKS, pytest.mark.sanitized]
-
-ORDER_DURATION_OFFSET = 14  # header, kind, readonly and token precede it
-PAUSE_IDENTITY_BYTES = 12  # in a frame, the pause's token and the registry's hash precede the duration
 
 
 @pytest.fixture(scope="module", params=releases_with("garage"))
@@ -59,18 +53,6 @@ def restore_bucket(nodes):
     nodes.put({key: bytes.fromhex(content) for key, content in json.loads(sample(nodes, "bucket.json")).items()})
 
 
-def test_pause_in_frames(nodes, former):
-    """A node that finds gc-closed reports the pause as the earlier release does, until the collector ends it."""
-    former.node.stop(60)
-    start_with_marker(nodes, former.node, recorded(nodes, "order-keep"))
-    pause = speaker.news(recorded_frame(nodes, former, "frame-paused"))[1][UNRECOVERED_PAUSE][:PAUSE_IDENTITY_BYTES]
-    wait_for("a frame with the pause",
-             lambda: speaker.news(former.frames.heard)[1].get(UNRECOVERED_PAUSE, b"").startswith(pause))
-    send_order(nodes, former, "open")
-    wait_for("gc-closed to be removed", lambda: not (former.node.root / MARKER).exists(), 60)
-    wait_ready(nodes, former.node)
-
-
 def interrupt_collection(nodes, node):
     """Stops the node, and leaves gc-intent with deletions that have not happened."""
     node.stop(60)
@@ -88,26 +70,9 @@ def check_recovery(nodes, node):
     wait_ready(nodes, node)
 
 
-def test_recovery_from_file(nodes, former):
-    """The test shortens the rest of the pause in gc-closed, which is about a minute."""
-    node, marker = former.node, bytearray(recorded(nodes, "gc-closed"))
-    interrupt_collection(nodes, node)
-    struct.pack_into("<q", marker, ORDER_DURATION_OFFSET, 10**8)
-    start_with_marker(nodes, node, marker)
-    check_recovery(nodes, node)
-
-
-def test_recovery_from_frame(nodes, former):
-    """A node without gc-closed learns of the pause from its peer. The test sets the pause's duration to expired."""
-    frame = recorded_frame(nodes, former, "frame-paused")
-    pause = speaker.news(frame)[1][UNRECOVERED_PAUSE]
+def test_an_interrupted_pause_is_finished_before_the_start(nodes, former):
     interrupt_collection(nodes, former.node)
-    former.frames.recorded = frame.replace(pause, pause[:PAUSE_IDENTITY_BYTES] + bytes(4))
-    nodes.start([former.node])
-    try:
-        wait_for("gc-intent to be emptied", lambda: nodes.get(INTENT)[INTENT] == b"", 90, every=0.2)
-    finally:
-        former.frames.recorded = recorded_frame(nodes, former, "frame")
+    start_with_marker(nodes, former.node, recorded(nodes, "gc-closed"))
     check_recovery(nodes, former.node)
 
 

@@ -230,8 +230,6 @@ def write_shared(kept, tree):
     ctl, snapshot = shared_stage.ctl, shared_stage.snapshot
     with shared_stage.Stage(kept, build=tree / "build") as nodes:
         first, second = nodes.nodes
-        setup_fields = script.run(first, target / "setup")
-        shared_stage.erase(first)
         password = json.loads(ctl(first, "setup", "--yes", "-j", "--address", VIP, "--folder", "/media/registry",
                                   "--nodes", "n1=192.0.2.11,n2=192.0.2.12", "--dns-name", "registry.example",
                                   "--login", "alice").stdout)["password"]
@@ -254,7 +252,6 @@ def write_shared(kept, tree):
     write_all(target, files)
     for name, found in trees.items():
         shared_stage.save(found, target / name)
-    write(target / "setup/fields.txt", "JSON fields that commands.txt prints.", setup_fields)
     write(target / "fields.txt", "JSON fields that commands.txt prints.", fields)
 
 

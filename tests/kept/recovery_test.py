@@ -7,7 +7,7 @@ It also finishes the adoption, move and rebuild that the release began.
 import pytest
 
 from kept import answers, script
-from kept.recovery_stage import ADOPT, BACKUP, CONFIG, MOVE, REBUILD, STORE, Stage, check_images, check_push
+from kept.recovery_stage import BACKUP, CONFIG, MOVE, REBUILD, STORE, Stage, check_images, check_push
 from kept.releases import STAGE_MARKS, releases_with
 from kept.stage import check
 from waiting import wait_for
@@ -85,22 +85,16 @@ def test_move(nodes, facts):
     check_push(client, 201)
 
 
-def test_adoption(nodes, facts):
+def test_takeover_ends_with_a_move(nodes, facts):
     nodes.load("adoption")
     nodes.serve()
-    nodes.shell(f"{ADOPT}; rm -r {STORE}")
+    nodes.shell(f"{MOVE}; rm -r {STORE}")
     client = nodes.log_in(facts["alice"])
     check_images(client, facts["adopted"])
     check_push(client, 201)
     check("clients log in as before", not client.realm, client.realm)
     check("the adoption has ended", not nodes.path("/etc/regha/adoption").exists())
     check("the original stays", nodes.path(f"/var/lib/regha-adopted{CONFIG}").read_text() == facts["old_config"])
-
-
-def test_adoption_is_undone(nodes, facts):
-    nodes.load("adoption")
-    nodes.shell("reghactl reset --yes --force")
-    check("the original is back", nodes.path(CONFIG).read_text() == facts["old_config"])
 
 
 def test_second_site(nodes, facts):

@@ -4,7 +4,7 @@ import datetime
 import xml.etree.ElementTree
 
 import minio
-from kept import peers_stage, speaker, stage
+from kept import breaks, peers_stage, speaker, stage
 from lab import CLIENT
 from waiting import wait_for
 
@@ -22,7 +22,7 @@ class Stage(stage.Stage):
         self.write("/etc/docker/registry/config.yml", (files / "registry.yml").read_text())
         self.write("/etc/docker/registry/environment", (files / "environment").read_text(), 0o600,
                    owner="docker-registry")
-        self.write("/etc/regha/regha.conf", (files / "regha.conf").read_text().replace("gc = {", 'gc = { settle = "1s";'))
+        self.write("/etc/regha/regha.conf", breaks.read_text(files / "regha.conf").replace("gc = {", 'gc = { settle = "1s";'))
         self.write("/etc/regha/cluster.key", (self.kept / "cluster.key").read_text(), 0o600, owner="regha")
 
     def _set_up(self):

@@ -72,11 +72,6 @@ def restore_bucket(nodes):
     nodes.put(UNTAGGED, untagged, now_ms())
 
 
-def send_order(nodes, former, name):
-    result, refusal = former.ask(speaker.GC, recorded(nodes, f"order-{name}"))
-    check(f"the order {name} is accepted", result == 0, refusal)
-
-
 def test_join(nodes, former):
     """reghactl setup installs every file in the join file, and the result is a valid configuration."""
     node, content = former.machine, sample(nodes, "join")
@@ -85,8 +80,10 @@ def test_join(nodes, former):
         nodes.setup(node, "--join", "/run/join")
         for path in s3_stage.SETUP_FILES:
             text = (node.root / path.lstrip("/")).read_bytes()
-            check(f"{path} is installed", b"%s %d\n%s\n" % (path.encode(), len(text), text) in content)
-        node.run("/usr/local/sbin/reghad", "-t")
+            is_converted = path.endswith(("regha.conf", "config.yml"))
+            check(f"{path} is installed", is_converted or b"%s %d\n%s\n" % (path.encode(), len(text), text) in content)
+        dump = node.run("/usr/local/sbin/reghad", "-t", "--dump").stdout
+        check("the files keep their meaning", "require_login = false" in dump and '"/usr/bin/docker-registry"' in dump, dump)
     finally:
         nodes.configure()
 
@@ -112,23 +109,18 @@ def test_incoming_orders(nodes, former):
     for name in ("ask", "close", "keep"):
         result, refusal = former.ask(speaker.GC, recorded(nodes, f"order-{name}"))
         check(f"the order {name} is refused", result != 0 and b"upgrade all nodes" in refusal, refusal)
-    check("the registry runs", not shown(former.node)["closed"] and former.node.registry_pid(), shown(former.node))
+    check("the registry runs", former.node.registry_pid(), shown(former.node))
 
 
 def test_closed_file(nodes, former):
-    """A node that finds gc-closed keeps its registry read-only until the order with the same token opens it."""
+    """MinIO executes no deletion late, so the start only removes gc-closed."""
     node, path = former.node, former.node.root / "var/lib/regha/gc-closed"
     node.stop(60)
     path.write_bytes(recorded(nodes, "gc-closed"))
-    node.run("chown", "regha:", "/var/lib/regha/gc-closed")
     nodes.start([node])
-    node.ctl("-t", "30s", "wait", "30s", "active", "edge", seconds=60)
-    nodes.wait_serving(60)
-    check("the pause is shown", shown(node)["closed"], shown(node))
-    Client(nodes).ask("POST", "/v2/app/blobs/uploads/", (405,))
-    send_order(nodes, former, "open")
-    wait_for("gc-closed to be removed", lambda: not path.exists())
     s3_stage.wait_ready(nodes, node)
+    check("gc-closed is removed", not path.exists())
+    Client(nodes).ask("POST", "/v2/app/blobs/uploads/", (202,))
 
 
 def test_lock_file(nodes, former):

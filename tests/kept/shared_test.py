@@ -23,13 +23,6 @@ def read_token(nodes):
     return sample(nodes, "token").read_text().strip() + ".2"
 
 
-def test_first_setup(nodes):
-    try:
-        script.verify(nodes.nodes[0], sample(nodes, "setup"))
-    finally:
-        erase(nodes.nodes[0])
-
-
 def test_join_file(nodes):
     """A join file of version 2 installs every file of the node that wrote it."""
     node = nodes.nodes[1]

@@ -6,6 +6,7 @@ import socket
 import threading
 
 from cluster import Cluster
+from kept import breaks
 from lab import VIP
 from machine import PYTHON
 from node import SANITIZER
@@ -60,7 +61,7 @@ class Stage(Cluster):
 
     def configure(self):
         self.write("/etc/docker/registry/config.yml", (self.kept / "node/registry.yml").read_text())
-        self.write("/etc/regha/regha.conf", (self.kept / "node/regha.conf").read_text())
+        self.write("/etc/regha/regha.conf", breaks.read_text(self.kept / "node/regha.conf"))
         self.write("/etc/regha/cluster.key", (self.kept / "cluster.key").read_text(), 0o600, owner="regha")
 
     def _set_up(self):

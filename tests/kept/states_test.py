@@ -12,7 +12,7 @@ from waiting import wait_for
 
 pytestmark = [*STAGE_MARKS, pytest.mark.plain]
 
-CODES = {state: f"{state}-unfinished" for state in ("adoption", "takeover", "move", "rebuild", "drill")}
+CODES = {state: f"{state}-unfinished" for state in ("adoption", "move", "rebuild", "drill")}
 CODES["second site"] = "second-site"
 DRILL = f"reghactl setup -y --restore {BACKUP} --drill --directory /srv/moved --vip 192.0.2.101 --nodes n1=192.0.2.11"
 
@@ -71,9 +71,10 @@ def test_own_snapshot(nodes, state):
 
 @pytest.mark.long
 def test_refusals(nodes, facts):
-    for state in ("adoption", "move", "second site", "takeover"):
+    for state in ("adoption", "move", "second site"):
         nodes.enter(state)
         check_refusals(nodes, state)
+    nodes.enter("takeover")
     nodes.shell("reghactl store move --yes --directory /srv/moved")
     wait_for_states(nodes)
     nodes.load("move")

@@ -20,7 +20,7 @@ USER = "alice"
 class DefaultCluster(Cluster):
     """The images are in a directory that all nodes mount."""
 
-    features = ("--shared-config", "--tls")
+    features = ("--no-roles",)
 
     def __init__(self, storage=False, **options):
         super().__init__(storage=storage, nodes=("n1", "n2", "n3"), **options)
@@ -80,7 +80,7 @@ class RolesCluster(DefaultCluster):
     It serves the lab's real clients. Unlike the cluster of tests/boot/recommended.py, it has no Garage and no systemd.
     """
 
-    features = ("--recommended",)
+    features = ()
 
 
 class DefaultGarageCluster(DefaultCluster):

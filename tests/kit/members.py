@@ -62,10 +62,10 @@ class MemberCluster(Cluster):
     def start_and_wait(self):
         first, *others = self.nodes
         nodes = " ".join(f"{node.name}={node.address}" for node in self.nodes)
-        options = ("--address", VIP, "--nodes", nodes, "--tls", "--login", "alice", *self.storage_options)
+        options = ("--address", VIP, "--nodes", nodes, "--no-roles", "--login", "alice", *self.storage_options)
         self.login = "alice:" + admin(first, "setup", "--yes", *options, environment=self.setup_environment)["password"]
         edit(first, REGHA_CONF, "vrid = 51;", 'vrid = 51; advert_interval = "500ms";')
-        self.token = admin(first, "setup", "--yes", "--shared-config")["token"]
+        self.token = admin(first, "setup", "--yes")["token"]
         self.start([first])
         first.ctl("show", "info")
         for node in others:

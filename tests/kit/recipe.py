@@ -180,7 +180,7 @@ class RecipeCluster(Lab):
             node.power_on()
         options = self.install_store()
         first = self.nodes[0]
-        self.setup_output = [self.set_up(first, f"--yes --shared-config --address {VIP} {options} "
+        self.setup_output = [self.set_up(first, f"--yes --open --no-tls --address {VIP} {options} "
                                                 f"--nodes {','.join(node.address for node in self.nodes)}")]
         self.setup_output += [self.join(node, self.setup_output[0]) for node in self.nodes[1:]]
         self.wait_ready()

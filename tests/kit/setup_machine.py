@@ -30,11 +30,15 @@ TIMEOUT_S = 300
 # Arguments of reghactl.
 PLACE = f"--vip {VIP} --directory /var/lib/images --nodes {NODE}"
 SETUP = f"setup --yes {PLACE}"
-GARAGE = f"setup --yes --recommended --vip {VIP} --nodes {NODE},{SECOND},{THIRD} --create-store /var/lib/garage"
+GARAGE = f"setup --yes --vip {VIP} --nodes {NODE},{SECOND},{THIRD} --create-store /var/lib/garage"
 RESTORE = "setup --yes --restore /mnt/backup"
 DRILL = f"{RESTORE} --drill --vip 192.0.2.101 --directory /var/lib/drill"
 ADOPT = f"adopt {CONFIG} --yes --open {PLACE}"
 MOVE = "store move --yes --directory /var/lib/moved"
+
+# Prints a join file of this machine's cluster. Only earlier releases write such files.
+PRINT_JOIN_FILE = """(cd /etc/regha/shared; printf 'regha join 2\\n600 root root %s shared\\n' "$(stat -c %s state)"
+    cat state; printf '\\nend\\n')"""
 
 STAND_INS = {
     # An enabled unit has a file in /run/test/units. Until "live" exists, reghad counts as active but does not run.
@@ -212,7 +216,7 @@ class SetupMachine:
         key = self.directory / "work/key"
         if not key.exists():
             self.go_live()
-            self.shell(f"reghactl {SETUP} --recommended")
+            self.shell(f"reghactl {SETUP}")
             output = self.shell("mkdir /run/backup; reghactl backup init /run/backup")
             self.shell("reghactl backup; cp -a /run/backup /mnt")
             key.write_text(re.search(r"Recovery key: (\w+)", output)[1])
@@ -222,7 +226,7 @@ class SetupMachine:
     def become_second_node(self) -> None:
         """Leaves an empty machine with the first node's images and its join file, /mnt/join."""
         self.shell(f"reghactl {SETUP},{SECOND} --port 443")
-        self.shell("cp /run/regha/join join; mv /var/lib/images images")
+        self.shell(f"umask 077; {PRINT_JOIN_FILE} >join; mv /var/lib/images images")
         self.erase()
         self.shell(f"mv images /var/lib; ip address flush lan; ip address add {SECOND}/24 dev lan")
         self.shell(f"ip route replace unreachable {NODE}")

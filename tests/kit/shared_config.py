@@ -79,7 +79,7 @@ class SharedCluster(Cluster):
         nodes = ",\n".join(f'    {{ name = "{name}"; address = "{ADDRESSES[name]}"; }}' for name in self.names)
         self.write(registry.PATH, REGISTRY_CONFIG, 0o640, "docker-registry")
         self.write("/etc/regha/cluster.key", CLUSTER_KEY + "\n", 0o600, owner="regha")
-        mode = "" if "mode" in self.registry.keys else 'mode = "active-active"; share = true; '
+        mode = 'store = { kind = "directory"; }; ' if "mode" in self.registry.keys else 'mode = "active-active"; share = true; '
         self.write(REGHA_CONF, f"nodes = (\n{nodes}\n);\n"
                    f'virtual_routers = ( {{ name = "registry"; vrid = 51; addresses = ( "{VIP}" ); '
                    'advert_interval = "500ms"; } );\n'

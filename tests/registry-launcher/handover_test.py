@@ -174,8 +174,8 @@ def test_keeps_its_debug_port(stage, want):
 
 
 def test_progress_decides(stage, want):
-    """A slow upload outlives draintimeout and a stalled upload of a later process."""
-    goal, slow_pid = start_registry(stage, want, "1s", override_drain=1, stall_ms=5000)
+    """A slow upload outlives a stalled upload of a later process."""
+    goal, slow_pid = start_registry(stage, want, "1h", stall_ms=5000)
     slow = Upload()
     want.send({**goal, "serial": 2})
     stalled_pid = int(want.state("a second process", state="running", draining_pid=slow_pid, starts=2)["pid"])

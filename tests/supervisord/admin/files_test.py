@@ -8,6 +8,7 @@ import textwrap
 import pytest
 
 from paths import ROOT
+from setup_machine import PRINT_JOIN_FILE
 from supervisord.admin.stage import CONFIG, DIRECTORY, EC, REGHA_CONF, SERVER, YAML, expect, open_stage
 from waiting import wait_for
 
@@ -243,17 +244,8 @@ def test_ignores_unrelated_files_until_the_opt_in(stage):
         stage.path("/etc/regha/second.conf").write_text(TWO_NODES)
         stage.sh(f"cd /etc/regha; {command}")
         stage.sh("reghactl setup --yes && reghactl user add alice && reghactl certificate install --own-ca")
-        stage.sh("reghactl setup --yes --join /run/regha/join")
         message = stage.sh("regha-admin init", 1).stderr
         expect(cause in message and "to /etc/regha/local" in message, message)
-
-
-def test_puts_only_used_files_into_the_join_file(stage):
-    reset(stage, TWO_NODES.replace("config =", 'environment_file = "/etc/regha/registry.env"; config ='))
-    stage.path(YAML).write_text(CONFIG.replace("inmemory: {}", "s3: {region: a, bucket: b, regionendpoint: 'https://127.0.0.1:1'}"))
-    stage.sh("cd /etc/regha; touch notes storage.pem; umask 077; echo SSL_CERT_FILE=$PWD/storage.pem >registry.env")
-    text = stage.sh("reghactl setup --yes >&2 && cat /run/regha/join").stdout
-    expect(" /etc/regha/storage.pem\n" in text and "/etc/regha/notes" not in text, text)
 
 
 def test_refuses_directories_that_regha_can_write(stage):
@@ -278,8 +270,7 @@ def test_keeps_hooks_executable(stage):
 
 
 def write_join_file(stage):
-    state = stage.path("/etc/regha/shared/state").read_bytes()
-    stage.path("join").write_bytes(b"regha join 2\n600 root root %d shared\n%s\nend\n" % (len(state), state))
+    stage.sh(f"{PRINT_JOIN_FILE} >join")
 
 
 def test_sets_aside_only_the_votes_of_a_different_cluster(stage):

@@ -183,7 +183,7 @@ class Rebuilds(Recovery):
         self.assertEqual(admin("certificate", "show")["names"], [NAME])  # Else a renewal demands the new VIP.
 
     def test_ca_for_only_the_former_vip_is_replaced(self):
-        setup("--constrain-ca")
+        setup("--tls")
         admin("backup")
         one_node.erase()
         self.assertIn("gets a new one", self.rebuild("--vip", OTHER_VIP)["output"])
@@ -383,7 +383,7 @@ class Promotions(TwoSites):
         self.assertEqual(CERTIFICATE.read_text(), certificate)
 
     def test_ca_for_only_the_other_vip_is_not_taken(self):
-        secure("--constrain-ca")
+        secure("--tls")
         self.become_second_site()
         setup("--tls")
         own = CA.read_text()

@@ -13,6 +13,7 @@ import oci
 import registry
 import token_signer
 from paths import PROGRAMS
+from setup_machine import PRINT_JOIN_FILE
 from supervisord.backup import one_node
 from supervisord.backup.cases import admin
 from supervisord.backup.one_node import CONFIG_YML, REGHA_CONF, shell
@@ -257,7 +258,9 @@ class NewClusters(Case):
         install_only(2)
         nodes = ("--nodes", "n1=192.0.2.11,n2=192.0.2.12")
         shell("ip route replace unreachable 192.0.2.12")  # A connection then fails without a timeout.
-        join_file = setup("--vip", "192.0.2.100", *nodes, "--directory", self.root)["join_file"]
+        setup("--vip", "192.0.2.100", *nodes, "--directory", self.root)
+        join_file = "/run/join"
+        shell(f"{PRINT_JOIN_FILE} >{join_file}")
         config = CONFIG_YML.read_text()
         one_node.erase()
         install_only(3)

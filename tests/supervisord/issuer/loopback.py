@@ -78,7 +78,7 @@ class Case(unittest.TestCase):
         REGHA_CONF.write_text(
             'nodes = ( { name = "n1"; address = "192.0.2.11"; } );\n'
             f'virtual_routers = ( {{ vrid = 51; addresses = ( "{VIP}" ); }} );\n'
-            f'registries = ( {{ config = "{FILES}/config.yml"; }} );\n'
+            f'registries = ( {{ config = "{FILES}/config.yml"; require_login = false; }} );\n'
         )
         (FILES / "config.yml").write_text(
             f"version: 0.1\nlog:\n  level: error\n  accesslog:\n    disabled: true\n{storage}"

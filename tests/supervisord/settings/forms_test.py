@@ -24,7 +24,8 @@ REST = {"version": "version: 0.1", "storage": "storage: inmemory", "http": "http
 CONFIGURATION = """\
 nodes = ( {{ name = "n1"; address = "192.0.2.1"; }} );
 virtual_routers = ( {{ vrid = 51; addresses = ( "192.0.2.100" ); interface = "lo"; }} );
-registries = ( {{ config = "{path}"; command = ( "{program}", "serve", "{{bundle}}/registry.yml" ); }} );
+registries = ( {{ config = "{path}"; require_login = false;
+    command = ( "{program}", "serve", "{{bundle}}/registry.yml" ); }} );
 cluster = {{ key_files = ( "{folder}/none" ); }};
 """
 

@@ -77,10 +77,10 @@ class Interruption(Case):
             check(done.stdout)
 
     def test_setup(self) -> None:
-        self.interrupt(f"{SETUP} --recommended", self.node.go_live, check=self.check_login)
+        self.interrupt(f"{SETUP}", self.node.go_live, check=self.check_login)
 
     def test_host(self) -> None:
-        self.interrupt(f"{SETUP},{SECOND} --recommended {WITH_HOST}", self.add_host_files)
+        self.interrupt(f"{SETUP},{SECOND} {WITH_HOST}", self.add_host_files)
 
     def test_garage(self) -> None:
         self.interrupt(f"{GARAGE} --metadata-directory /var/lib/ssd", self.node.go_live)
@@ -90,15 +90,12 @@ class Interruption(Case):
 
     def test_preparation(self) -> None:
         damage = f": >/etc/ufw-rules; rm /run/test/units/*; sysctl {SYSCTL}=1024"
-        script = f"reghactl {SETUP} --shared-config --port 1000; {damage}"
+        script = f"reghactl {SETUP} --port 1000; {damage}"
         self.interrupt("setup --prepare --yes --open-firewall", lambda: self.node.shell(script))
         self.assertIn(f"{SYSCTL} = 1000", self.node.describe())
 
     def test_adoption(self) -> None:
         self.interrupt(ADOPT, self.node.go_live, self.node.start_old_registry)
-
-    def test_takeover(self) -> None:
-        self.interrupt(f"{SETUP} --adopt", self.node.go_live, self.node.start_old_registry)
 
     def test_move(self) -> None:
         self.interrupt(MOVE, self.node.go_live, lambda: self.ctl(f"{SETUP}; rm /run/test/units/regha-drain.service"))
@@ -144,10 +141,9 @@ class Refusal(Case):
         self.node.become_second_node()
         self.decline("join join")
 
-    def test_adoption_and_takeover(self) -> None:
+    def test_adoption(self) -> None:
         self.node.start_old_registry()
         self.decline(ADOPT)
-        self.assertIn("older takeover in place", self.decline(f"{SETUP} --public-name registry.test"))
 
     def test_rebuild_and_drill(self) -> None:
         key = self.node.lose_cluster()
@@ -157,7 +153,7 @@ class Refusal(Case):
 
     def test_rebuild_keeps_the_saved_answers(self) -> None:
         key = self.node.lose_cluster()
-        self.node.run(f"{kill_at('action save-answers')} reghactl {SETUP} --recommended")
+        self.node.run(f"{kill_at('action save-answers')} reghactl {SETUP}")
         self.decline(RESTORE, Recovery=key, Restore="y")
         self.node.shell("ls /var/lib/regha/draft /etc/regha/local/draft.json")
 
@@ -183,7 +179,7 @@ class Reset(Case):
 
     def test_directory(self) -> None:
         self.add_host_files()
-        self.check_remains(f"{SETUP} --recommended {WITH_HOST}")
+        self.check_remains(f"{SETUP} {WITH_HOST}")
 
     @pytest.mark.long
     def test_other_plans(self) -> None:
@@ -191,7 +187,6 @@ class Reset(Case):
             (self.add_host_files, f"{GARAGE} {WITH_HOST} --metadata-directory /var/lib/ssd"),
             (self.node.become_second_node, "join join --yes"),
             (self.node.start_old_registry, f"{ADOPT} --port 80"),
-            (self.node.start_old_registry, f"{SETUP},{SECOND} --adopt"),
             (self.node.lose_cluster, f"{RESTORE} <key"),
             (self.node.lose_cluster, f"{DRILL} <key"),
         ):
@@ -238,30 +233,6 @@ class Screen(Case):
         self.check_screen(done.stdout, RECOVERY_KEY, "Next: join the other nodes")
         for secret in re.findall(r"(?:only now|the cluster):\s+(\S+)", done.stdout):
             self.assertEqual(self.node.run(f"grep -rlF -D skip -e {secret} /etc /var/lib /run").stdout, "")
-
-    def take_over(self, options: str) -> str:
-        self.node.start_old_registry()
-        command = f"reghactl setup {options} --shared-config --tls --login admin"
-        return self.node.converse(command, BACKUP_ANSWERS).stdout
-
-    @pytest.mark.long
-    def test_takeover_with_its_move(self) -> None:
-        self.check_screen(self.take_over(f"{PLACE} --adopt"), RECOVERY_KEY, "Next: point")
-
-    @pytest.mark.long
-    def test_takeover_before_its_move(self) -> None:
-        self.node.shell("ln -s /bin/true /usr/local/lib/regha/join-nodes")
-        self.check_screen(self.take_over(f"{PLACE},{SECOND}"), RECOVERY_KEY, "Next: repeat this command")
-
-    @pytest.mark.long
-    def test_takeover_whose_move_fails(self) -> None:
-        self.node.shell("touch /var/lib/images")
-        screen = "\n".join(self.take_over(f"{PLACE} --adopt").splitlines()[-12:])
-        self.assertRegex(screen, rf"{RECOVERY_KEY}\nreghactl setup: ")
-        self.check_login(screen)
-        self.node.shell("rm /var/lib/images")
-        output = self.node.converse(f"reghactl setup {PLACE} --adopt", BACKUP_ANSWERS).stdout
-        self.assertRegex(output, r"URL is .*\s+Pulls .* at https.*\s+Next: point.*\n$")
 
     @pytest.mark.long
     def test_rebuild(self) -> None:

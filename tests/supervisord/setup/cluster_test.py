@@ -19,6 +19,7 @@ from node import SANITIZER
 from supervisord.setup.stage import ADDRESS, FILES, KEY, NODE, Stage
 from base_machine import PATH
 from paths import PROGRAMS, ROOT
+from setup_machine import PRINT_JOIN_FILE
 from waiting import wait_for
 
 pytestmark = [
@@ -142,18 +143,18 @@ def firewall_and_join(first, second, options):
         stage.machine.run("sysctl", "-p", ROOT / "etc/sysctl.d/50-regha.conf")
     first.machine.run("sh", "-c", "ufw allow 9000/tcp && ufw --force enable")
     done = expect(first, 0, f"ufw allow from {OTHER} to any port 9652", *options, "--port", "443",
-                  "--storage-ca", first.folder / "ca.crt")
+                  "--open", "--no-tls", "--storage-ca", first.folder / "ca.crt")
     assert "the registry is open" in done.stderr and "skipverify" not in first.read(CONFIG), done.stderr
     assert re.findall(r'address = "(.*?)"', first.read(FILES[0])) == [NODE, OTHER]
     assert f'gateway = "{GATEWAY}"' in first.read(FILES[0])
     assert push_status(first, f"http://{ADDRESS}:443") == "202"
     assert "= 443" in first.read("/etc/sysctl.d/60-regha-port.conf")
-    first.machine.run("test", "-e", "/run/drain", "-a", "!", "-e", "/etc/regha/shared")
+    first.machine.run("test", "-e", "/run/drain")
 
     assert changed(first, "--open-firewall") and not changed(first, "--open-firewall")
     expect(second, 1, "join its cluster", "--nodes", f"{NODE} {OTHER}", *options[:2], "--port", "443")
     join = second.folder / "join"
-    join.write_text(first.machine.run("cat", "/run/regha/join").stdout)
+    join.write_text(first.machine.run("sh", "-c", PRINT_JOIN_FILE).stdout)
     assert changed(second, "--join", join, "--dry-run") and not (second.folder / "etc/regha/regha.conf").exists()
     first.machine.run(*f"ufw delete allow from {OTHER} to any port 9652".split())
     done = expect(second, 1, "reaches no other node", "--join", join)
@@ -169,14 +170,12 @@ def changes_keep_the_rest(first, second):
     """A certificate keeps the login and the comments, and old keys do not accumulate."""
     config = first.read(CONFIG).replace("  level: warn\n", "  level: error # by hand\n")
     write(first, CONFIG, config)
+    first.machine.run("reghactl", "apply", seconds=180)
     password = json.loads(expect(first, 0, "", "-j", "--login", "me").stdout)["password"]
     for name in ("a", "b", "c"):
         certificate, key = make_server_certificate(first.folder, name, ADDRESS)
         done = expect(first, 0, "https://", "--certificate", certificate, "--certificate-key", key)
         assert "registry is open" not in done.stderr
-        assert "setup --join join" in done.stdout and "Copy these files" not in done.stdout, done.stdout
-        write(second, "join", first.machine.run("cat", "/run/regha/join").stdout)
-        expect(second, 0, "", "--join", second.folder / "join")
     assert push_status(first, f"https://{ADDRESS}") == "401"
     assert push_status(first, f"https://{ADDRESS}", "-u", f"me:{password}") == "202"
     assert set(config.splitlines()) <= set(first.read(CONFIG).splitlines()), first.read(CONFIG)
@@ -188,6 +187,7 @@ def changes_keep_the_rest(first, second):
 def recommended_on_an_existing_cluster(first, second, password):
     """--recommended needs the issuer's port, and keeps the users, the certificate and the undo period."""
     write(first, FILES[0], first.read(FILES[0]).replace('mode = ', 'gc = { keep_deleted = "1h"; }; mode = '))
+    first.machine.run("reghactl", "apply", seconds=180)
     before, certificate = first.files(), first.read("/etc/docker/registry/tls.crt")
     done = expect(first, 0, "clients must also reach TCP port 5002", "--recommended", "--dry-run")
     assert "ufw allow 5002/tcp" in done.stderr, done.stderr
@@ -195,10 +195,8 @@ def recommended_on_an_existing_cluster(first, second, password):
     assert first.files() == before
     result = json.loads(expect(first, 0, "become admins", "-j", "--recommended", "--open-firewall").stdout)
     assert "password" not in result and first.read("/etc/docker/registry/tls.crt") == certificate
-    expect(second, 0, "The registry answers", "--join", "-", text_in=result["token"])
     for stage in (first, second):
         assert 'keep_deleted = "1h"' in stage.read(FILES[0]) and not changed(stage, "--recommended")
-        assert "daily_at" not in stage.read(FILES[0])
     wait_for("a push with a token", lambda: push_status(
         second, f"https://{ADDRESS}", *with_token(second, f"me:{password}")) == "202", 60, every=0.5)
 

@@ -41,8 +41,8 @@ SETUP = (
     f"reghactl setup --recommended --nodes {NODE},192.0.2.12,192.0.2.13 --address {ADDRESS} --dns-name r.example.org "
     "--create-store /var/lib/garage --garage /run/garage"
 )
-PROTECTIONS = {"require_login", "gc.keep_deleted", "gc.daily_at", "store.managed_directory", "backup.every"}
-INTENDED_LOSSES = {"Remove a user": {"require_login"}, "backup-missing": {"backup.to", "backup.every"}}
+PROTECTIONS = {"gc.daily_at", "store.managed_directory", "backup.every"}
+INTENDED_LOSSES = {"backup-missing": {"backup.to", "backup.every"}}
 WHOLE_REGISTRY = f'registries = ( {{ config = "{CONFIG_YML}"; }} );'
 
 
@@ -168,7 +168,7 @@ def test_recommended_settings_survive_each_recipe(node):
 
 
 def test_harmful_recipes_are_found(node):
-    errors = {'Add `gc = { grace = "1h"; };`.': "duplicate", f"Set `{WHOLE_REGISTRY}`.": "keep_deleted"}
+    errors = {'Add `gc = { grace = "1h"; };`.': "duplicate", f"Set `{WHOLE_REGISTRY}`.": "daily_at"}
     for recipe, error in errors.items():
         with pytest.raises(AssertionError, match=error):
             paste_all(node, f"# Harmful\n\n{recipe}\n")
@@ -182,10 +182,10 @@ def test_apply_names_each_lost_protection(node):
     original = node.read(REGHA_CONF)
     pasted = re.sub(r"(?ms)^registries = .*?^\} \);", WHOLE_REGISTRY, original)
     assert find_losses(pasted) == PROTECTIONS
-    node.run("rm -r /etc/regha/shared")  # apply now compares the file with the settings of reghad.
-    assert find_losses(pasted) == PROTECTIONS
-    assert find_losses(original.replace('"72h"', '"0s"')) == {"gc.keep_deleted"}
+    assert find_losses(original.replace("gc = {", 'gc = { keep_deleted = "0s";')) == {"gc.keep_deleted"}
+    assert find_losses(original.replace("gc = {", "require_login = false; gc = {")) == {"require_login"}
     assert find_losses(original) == set()
+    node.run("rm -r /etc/regha/shared")  # The next test reloads this node's own files.
 
 
 def test_health_notes_a_schedule_that_is_neither_set_nor_declined(node):

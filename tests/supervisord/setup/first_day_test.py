@@ -21,7 +21,7 @@ pytestmark = [pytest.mark.root, pytest.mark.sanitized]
 
 CONF, RECORD, MARK = "/etc/regha/regha.conf", "/etc/regha/local/draft.json", "/var/lib/regha/draft"
 SECOND, THIRD = "192.0.2.12", "192.0.2.13"
-SETUP = f"setup --yes --recommended --address {ADDRESS} --folder /var/lib/images"
+SETUP = f"setup --yes --address {ADDRESS} --folder /var/lib/images"
 DRAFT = f"{SETUP} --nodes {NODE},{SECOND}"
 CORRECTION = f"setup --yes --nodes {NODE},{THIRD}"
 GARAGE_TOML = 'metadata_dir = "/var/lib/garage/meta"\nreplication_factor = 3\n'
@@ -128,16 +128,16 @@ def test_blanks_around_an_answer_are_ignored(node):
 
 @pytest.mark.long
 def test_the_node_proxy_is_offered_and_survives_a_correction(node):
-    node.refuses(f"{DRAFT.replace(' --recommended', '')} --node-proxy", "add --recommended")
+    node.refuses(f"{DRAFT} --no-tls --node-proxy", "TLS")
     node.shell("mkdir /run/top; touch /run/top/nginx; mount -t overlay -o lowerdir=/run/top:/usr/sbin x /usr/sbin")
     node.shell("mount --bind /run/top/nginx /usr/sbin/nginx")
     node.shell("printf '#!/bin/sh\\n' >sbin/apt-get; chmod +x sbin/apt-get")
     assert "install nginx" in node.ctl(f"{DRAFT} --node-proxy", fails=True)
     node.reset()
     node.shell("""echo 'case $* in *nginx) chmod +x /run/top/nginx; esac' >>sbin/apt-get""")
-    dialogue = dict.fromkeys(("Share the", "Use TLS", "a login", "first user"), "")
+    dialogue = dict.fromkeys(("Use TLS", "a login", "first user"), "")
     dialogue |= {"port 443": "y", "Name that": NAME, "Daily backup": "", "Make these": "y"}
-    assert "install the package nginx" in node.converse(DRAFT.replace(" --recommended", ""), dialogue, "Next:")
+    assert "install the package nginx" in node.converse(DRAFT, dialogue, "Next:")
     node.shell("mkdir -p /etc/regha/local; cd /etc/regha/local; touch ufw-rules other")
     node.ctl(CORRECTION)
     assert node.shell("ls /etc/regha/local").split() == ["draft.json", "ufw-rules"]
@@ -167,7 +167,7 @@ def test_a_correction_keeps_the_other_answers(node):
     assert "answers are saved" in node.ctl("setup --yes --folder relative", fails=True)
     output = node.ctl(f"{CORRECTION} --folder /var/lib/images --address 192.0.2.101 --public-name {NAME}")
     assert f"me {NAME}:5001" in output and "password of me" in output and "--join" in output, output
-    for text in (THIRD, "192.0.2.101", "keep_deleted", "require_login", "daily_at"):
+    for text in (THIRD, "192.0.2.101", "daily_at"):
         assert text in node.read(CONF), text
 
 
@@ -183,14 +183,14 @@ def test_a_correction_finds_a_moved_certificate(node):
 def test_a_correction_takes_over_only_the_backup_of_its_draft(node):
     dialogue = {"port 443": "", "Daily backup": "/run/backup/", "Make these": "y"}
     node.shell("mkdir /run/backup")
-    assert "recovery key outside" in node.converse(f"{DRAFT} --public-name {NAME}", dialogue, "Next:")
+    assert "recovery key outside" in node.converse(f"{DRAFT} --recommended --public-name {NAME}", dialogue, "Next:")
     node.ctl("backup --confirm")  # The storage is empty.
     assert "answers are saved" in node.ctl("setup --yes --folder relative", fails=True)
     output = node.ctl(f"{CORRECTION} --folder /var/lib/images")
     assert "recovery key outside" in output and '"/run/backup"' in node.read(CONF), output
     node.ctl("backup --confirm")
     node.ctl("reset --yes")
-    assert "snapshots of another cluster" in node.converse(f"{DRAFT} --public-name {NAME}", dialogue, "Next:")
+    assert "snapshots of another cluster" in node.converse(f"{DRAFT} --recommended --public-name {NAME}", dialogue, "Next:")
     assert "snapshots of another cluster" in node.ctl(CORRECTION)
 
 

@@ -14,7 +14,7 @@ from supervisord.setup.stage import ADDRESS, NODE, hear, open_stage
 
 pytestmark = [pytest.mark.root, pytest.mark.sanitized]
 
-FIRST_SETUP = f"setup --recommended --nodes {NODE} --address {ADDRESS} --folder /var/lib/images"
+FIRST_SETUP = f"setup --nodes {NODE} --address {ADDRESS} --folder /var/lib/images"
 PAIR = "--certificate own.crt --certificate-key own.key"
 
 
@@ -42,9 +42,9 @@ def test_everything_follows_the_name(node):
 
 def test_only_the_public_name_moves_a_realm(node):
     output = node.ctl(FIRST_SETUP)
-    assert "Note: clients log in at" in output and "BUILDKIT_NO_CLIENT_TOKEN" in output, output
-    assert "update-ca" not in output, output
-    node.refuses("setup --constrain-ca", "replace-ca --permit")
+    assert "Note: clients log in at" in output, output
+    node.ctl("certificate replace-ca --permit example.org")
+    node.ctl("certificate replace-ca --finish")
     node.ctl(f"setup --dns-name other.example.org --dns-name {NAME}")
     assert node.realm() == f"https://{ADDRESS}:5002/token"
     node.shell(f"sed -i '/^http:/a\\  host: https://{ADDRESS}:5000' {CONFIG}")
@@ -114,7 +114,7 @@ def test_constraints_bind_the_key_of_the_ca(node):
         node.issue(names, "-CA /etc/regha/ca.crt -CAkey /etc/regha/ca.key")
         assert ("subtree violation" in node.shell("openssl verify -CAfile /etc/regha/ca.crt own.crt", fails)) == fails
 
-    node.ctl(f"{FIRST_SETUP} --constrain-ca")
+    node.ctl(FIRST_SETUP)
     assert "Name Constraints: critical" in node.shell("openssl x509 -text -in /etc/regha/ca.crt")
     verify(f"IP:{ADDRESS}", fails=False)
     for names in (f"DNS:{NAME}", f"IP:{NODE}", "IP:2001:db8::1"):

@@ -15,7 +15,20 @@ import pytest
 
 import processes
 from paths import BUILD, ROOT
-from setup_machine import ADOPT, CONFIG, GARAGE, NODE, OLD_CONFIG, PLACE, SECOND, SETUP, STAND_INS, THIRD, VIP
+from setup_machine import (
+    ADOPT,
+    CONFIG,
+    GARAGE,
+    NODE,
+    OLD_CONFIG,
+    PLACE,
+    PRINT_JOIN_FILE,
+    SECOND,
+    SETUP,
+    STAND_INS,
+    THIRD,
+    VIP,
+)
 from waiting import wait_for
 
 pytestmark = [pytest.mark.slow, pytest.mark.plain, pytest.mark.needs("openssl")]
@@ -112,6 +125,11 @@ class Host:
         for pattern in patterns:
             assert re.search(pattern, done.stdout), done.stdout
 
+    def set_up_unshared(self, line: str) -> None:
+        """Leaves the files as on a hand-written node, because a shared change would need reghad."""
+        self.check(line)
+        self.shell("rm -r /etc/regha/shared /etc/regha/local/draft.json || true")
+
     def check_without_change(self, line: str, *patterns: str, status: int) -> None:
         listing = "find /etc /var/lib -type f -size +0 -exec cksum {} + | sort"
         before = self.shell(listing)
@@ -149,17 +167,16 @@ def host(shared_host):
 
 class TestEdits:
     def test_addresses_and_nodes(self, host: Host) -> None:
-        host.check(f"{SETUP},{SECOND} --tls")
+        host.set_up_unshared(f"{SETUP},{SECOND} --public-name a.test")
         host.check("setup --yes --vip 192.0.2.101 --vrid 7 --port 6000")
         assert re.search(r"(?s)vrid = 7;.*192.0.2.101", host.read(CONF))
         assert ":6000" in host.read(CONFIG)
-        assert "192.0.2.101" in host.shell("openssl x509 -text -in /etc/docker/registry/tls.crt")
+        assert VIP not in host.shell("openssl x509 -text -in /etc/docker/registry/tls.crt")
         host.plan(f"setup --yes --nodes n1={NODE},n2={THIRD}", rf"\+.*n2.*{THIRD}")
         host.plan(f"setup --yes --nodes n1={NODE},n3={THIRD}", r"-.*n2", r"\+.*n3")
-        host.refuse("setup --yes --constrain-ca", "only a new CA")
 
     def test_port_limit_admits_every_registry(self, host: Host, request: pytest.FixtureRequest) -> None:
-        host.check(SETUP)
+        host.set_up_unshared(f"{SETUP} --no-roles")
         for port in (900, 800, 1000):
             host.shell(f"sed s/:5000/:{port}/ {CONFIG} >/etc/docker/registry/{port}.yml")
             entry = f'{{ name = "r{port}"; config = "/etc/docker/registry/{port}.yml"; }}'
@@ -173,7 +190,7 @@ class TestEdits:
         host.plan("setup --yes", r"set net\S+=900 in")
 
     def test_directory_to_bucket_and_back(self, host: Host) -> None:
-        host.check(SETUP)
+        host.set_up_unshared(SETUP)
         host.check(f"setup --yes {BUCKET}", "are not copied", "remove regha-directory.conf")
         assert "filesystem" not in host.read(CONFIG)
         assert "forcepathstyle: true" in host.read(CONFIG)
@@ -184,22 +201,22 @@ class TestEdits:
         line = f"setup --yes --vip {VIP} --nodes {NODE} {BUCKET} --storage-ca"
         host.make_certificate("ca")
         host.refuse(f"{line} ca.key", "no private key")
-        host.check(f"{line} ca.crt")
+        host.set_up_unshared(f"{line} ca.crt")
         assert "SSL_CERT_FILE=" in host.read(CONF)
         host.shell(f"sed -i 's|SSL_CERT_FILE=[^\"]*|SSL_CERT_FILE=/srv/ca.crt|' {CONF}")
         host.refuse(f"{line} ca.crt", "already names the CA file")
 
     def test_environment_overrides_the_edit(self, host: Host) -> None:
-        host.check(f"setup --yes --vip {VIP} --nodes {NODE} {BUCKET}")
+        host.set_up_unshared(f"setup --yes --vip {VIP} --nodes {NODE} {BUCKET}")
         host.shell("umask 077; echo REGISTRY_STORAGE_S3_ACCESSKEY=key >/etc/regha/environment")
         host.shell(f"sed -i 's|config = [^;]*;|& environment_file = \"/etc/regha/environment\";|' {CONF}")
         host.refuse("setup --yes --access-key other --secret-file secret", "overrides accesskey")
 
     def test_node_proxy(self, host: Host) -> None:
-        host.refuse(f"{SETUP} --node-proxy", "add --recommended")
-        host.plan(f"{SETUP} --recommended --node-proxy --dns-name a.test", "regha-proxy.service", "https://a.test")
+        host.refuse(f"{SETUP} --open --node-proxy", "roles")
+        host.plan(f"{SETUP} --node-proxy --dns-name a.test", "regha-proxy.service", "https://a.test")
         host.shell("rm -r /run/systemd")
-        host.refuse(f"{SETUP} --recommended --node-proxy", "needs systemd")
+        host.refuse(f"{SETUP} --node-proxy", "needs systemd")
 
 
 class TestStorage:
@@ -209,7 +226,7 @@ class TestStorage:
 
     def test_join_needs_the_mounted_directory(self, host: Host) -> None:
         host.check(f"{SETUP},{SECOND}")
-        host.shell("cp /run/regha/join /usr/local")
+        host.shell(f"{PRINT_JOIN_FILE} >/usr/local/join")
         host.erase(SECOND)
         host.refuse("join /usr/local/join --yes", "is its file system mounted")
         host.shell("mkdir -p /var/lib/images/docker/registry/v2")
@@ -224,13 +241,12 @@ def without(text: str) -> str:
 class TestLines:
     def test_only_the_full_plan_has_the_answers_and_the_token(self, host: Host) -> None:
         line = f"setup {PLACE},{SECOND}"
-        host.plan(line, without("save the answers"), without("join token"))
-        host.plan(f"{line} --shared-config", "save the answers in /etc/regha/local/draft.json", "issue a join token")
-        host.check(f"{line} --shared-config", "Make these", without("save the answers"), without("token"), status=1)
+        host.plan(line, "save the answers in /etc/regha/local/draft.json", "issue a join token")
+        host.check(line, "Make these", without("save the answers"), without("token"), status=1)
 
     def test_join_file_is_named_unless_it_stays(self, host: Host) -> None:
-        host.check(f"{SETUP},{SECOND} --verbose", "write /run/regha/join")
-        host.shell("cp /run/regha/join /usr/local")
+        host.check(f"{SETUP},{SECOND}")
+        host.shell(f"{PRINT_JOIN_FILE} >/usr/local/join")
         host.erase(SECOND)
         host.shell("mkdir -p /var/lib/images/docker/registry/v2")
         host.plan("join /usr/local/join", "remove the file /usr/local/join", without("revoke"))
@@ -270,22 +286,20 @@ class TestVersions:
         host.add_old_registry("compatibility:\n  schema1:\n    enabled: true\n")
         host.plan(ADOPT, "keep Distribution 2.8", "add /etc/regha/registry/config.yml")
 
-    def test_takeover_lists_the_token_keys_for_version_3(self, host: Host) -> None:
+    def test_adoption_lists_the_token_keys_for_version_3(self, host: Host) -> None:
         host.make_certificate("rsa", "rsa:2048")
         host.make_certificate("ec")
         bundle = "/etc/docker/registry/bundle.crt"
         host.shell(f"cat rsa.crt ec.crt >{bundle}; chmod +x {VERSION_3}")
         token = "realm: https://a.test", "service: a", "issuer: a", f"rootcertbundle: {bundle}"
         host.add_old_registry("auth:\n  token:\n" + "".join(f"    {setting}\n" for setting in token))
-        line = f"setup --yes --adopt --vip {VIP} --nodes {NODE}"
-        host.plan(line, "keep Distribution 2.8")
-        host.shell(f"chmod -x {VERSION_2}")
-        host.check(line, "use Distribution 3")
-        rsa, ec = json.loads(host.shell("cat /etc/docker/registry/*jwks*"))["keys"]
+        host.plan(ADOPT, "keep Distribution 2.8")
+        host.shell(f"chmod -x {VERSION_2}; rm -r /run/systemd")
+        host.run(f"LD_PRELOAD=/usr/local/lib/libkeep_groups.so reghactl {ADOPT}")  # The copy needs reghad.
+        rsa, ec = json.loads(host.shell("cat /etc/regha/registry/*jwks*"))["keys"]
         modulus = base64.urlsafe_b64decode(rsa["n"] + "==").hex().upper()
         assert host.shell("openssl x509 -noout -modulus -in rsa.crt") == f"Modulus={modulus}\n"
         assert ec["crv"] == "P-256"
-        host.plan("reset", "put back the adopted registry's files")
 
 
 class TestReset:

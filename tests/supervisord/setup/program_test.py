@@ -80,9 +80,9 @@ def test_long_paths_survive_an_edit(stage):
     refuses(stage, "too long", "--nodes", NODE, "--address", ADDRESS)
     config.write_text(own)
     stage.machine.run("mv", "/run/systemd", "/run/no-systemd")
-    done = stage.setup("--yes", "--nodes", NODE, "--address", ADDRESS, "--access-key", KEY, "--port", "5001",
-                       REGHA_SECRET_KEY=SECRET)
+    done = stage.setup("--yes", "--open", *OPTIONS, "--port", "5001", REGHA_SECRET_KEY=SECRET)
     assert done.returncode == 0, done.stdout + done.stderr
+    stage.machine.run("rm", "-r", "/etc/regha/shared")
     edited = config.read_text()
     assert own.splitlines()[-1] in edited and "# local" in edited and "127.0.0.1:5001" in edited, edited
     assert "filesystem" not in edited and "bucket: 'registry'" in edited, edited
@@ -93,7 +93,7 @@ def test_long_paths_survive_an_edit(stage):
 
 
 @pytest.mark.parametrize("choice", ["n", ""], ids=["declined", "recommended"])
-def test_only_a_terminal_sets_an_undo_period(stage, choice):
+def test_a_terminal_can_decline_tls_and_the_login(stage, choice):
     words = (*OPTIONS, "--secret-file", stage.folder / "secret")
     config = stage.folder / "etc/docker/registry/config.yml"
     original = config.read_text()
@@ -103,13 +103,13 @@ def test_only_a_terminal_sets_an_undo_period(stage, choice):
                                     stderr=terminal, start_new_session=True, env={**ENVIRONMENT, "PATH": f"{stage.folder}/sbin:{PATH}"})
     os.close(terminal)
     heard = ""
-    questions = ["Share the configuration", "Use TLS", "Require a login"] + (["first user", "Name that clients use", "Daily backup"] if choice == "" else [])
+    questions = ["Use TLS", "Require a login"] + (["first user", "Name that clients use", "Daily backup"] if choice == "" else [])
     for question, answer in (*((question, choice) for question in questions), ("Make these changes", "y")):
         heard = hear(master, heard, question)
         os.write(master, (answer + "\n").encode())
     assert conversation.wait(120) == 0, heard
     os.close(master)
-    assert 'keep_deleted = "72h"' in stage.read(FILES[0]), stage.read(FILES[0])
+    assert ("require_login = false" in stage.read(FILES[0])) == (choice == "n"), stage.read(FILES[0])
     assert "daily_at" in stage.read(FILES[0]), stage.read(FILES[0])
     assert ("regha-issuer" in config.read_text()) == ("TCP port 5002" in heard) == (choice == ""), heard
     assert ("Nothing to change" in stage.setup("--yes", "--recommended", "--dry-run").stdout) == (choice == "")
@@ -119,7 +119,7 @@ def test_only_a_terminal_sets_an_undo_period(stage, choice):
 
 
 def test_first_pull(stage):
-    done = stage.setup("--yes", *OPTIONS, REGHA_SECRET_KEY=SECRET)
+    done = stage.setup("--yes", "--open", "--no-tls", *OPTIONS, REGHA_SECRET_KEY=SECRET)
     assert done.returncode == 0, done.stdout + done.stderr
     assert f"The registry answers at http://{REGISTRY}" in done.stdout, done.stdout
     assert f'"insecure-registries": [ "{REGISTRY}" ]' in done.stdout, done.stdout
@@ -135,7 +135,6 @@ def test_first_pull(stage):
     images.push(stage.machine, image, REGISTRY)
     images.pull(stage.machine, image, REGISTRY, stage.folder / "pulled")
     assert changing_tree.find(stage.drive / "registry", "link*"), "the image is not in MinIO"
-    assert "keep_deleted" not in stage.read(FILES[0])
 
 
 def test_repetition_changes_nothing(stage):
@@ -147,6 +146,7 @@ def test_repetition_changes_nothing(stage):
 
 
 def test_storage_in_environment_is_used_and_never_dropped(stage):
+    stage.machine.run("rm", "-r", "/etc/regha/shared")  # From here on, the files are edited by hand.
     paths = [stage.folder / "etc" / name for name in ("regha/regha.conf", "docker/registry/config.yml")]
     regha, config = originals = [path.read_text() for path in paths]
     assert "    region: us-east-1\n" in config and "mode =" in regha

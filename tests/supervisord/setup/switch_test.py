@@ -746,11 +746,10 @@ def test_a_port_that_is_closed_to_all_clients_degrades_health(node):
 
 
 @pytest.mark.long
-def test_a_takeover_on_loopback_degrades_health(node):
-    OldNode.start_old(node, OPEN_CONFIG)
+def test_a_registry_on_loopback_degrades_health(node):
     node.write(CONFIG, OPEN_CONFIG.replace(":5000", "127.0.0.1:5000"))
     node.shell("touch /run/test/starts-regha")
-    output = node.ctl(f"setup --yes --adopt --shared-config --vip {ADDRESS} --nodes {NODE} 2>&1")
+    output = node.ctl(f"setup --yes --open --no-tls --directory {OLD} --vip {ADDRESS} --nodes {NODE} 2>&1")
     assert output.splitlines()[-1].startswith("Pulls and pushes fail"), output
     node.ctl("setup --check-node")
     node.wait_for_health("Pulls fail", "not at the VIP")
@@ -763,7 +762,6 @@ def test_a_takeover_on_loopback_degrades_health(node):
 @pytest.mark.long
 def test_any_other_registry_moves_by_the_manuals_procedure(node):
     """One machine has both registries, so they differ in the port instead of the address."""
-    assert "Move any other registry" in node.ctl(f"setup --yes --adopt --vip {ADDRESS} --nodes {NODE}", fails=True)
     node.start_old(CLOSED_CONFIG.partition("auth:")[0])
     node.push("latest")
     node.shell("touch /run/test/starts-regha; mkdir -p trusted; cp own.crt trusted/ca.crt")
