@@ -22,6 +22,7 @@ HEAVY_S = {
     "boot/own_garage": 170,
     "lab/gc/gc": 150,
     "boot/units": 120,
+    "boot/defaults": 120,
     "sanitized lab/failover/kill": 110,
     "boot/operate": 140,
     "lab/transfers/operations": 90,

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Chooses the cluster of tests/demo, builds and downloads its parts side by side, and starts the demo."""
+"""Builds and downloads the parts of tests/demo side by side, and starts the demo."""
 
 import argparse
 import dataclasses
@@ -10,8 +10,6 @@ import subprocess
 import sys
 import time
 
-import garage
-import registry
 from check_run import ACTIVE_STEPS, ROOT, RUNNING, Aside, Summary, end, is_configured, last, run
 from progress import Progress
 from waiting import LabError
@@ -56,22 +54,17 @@ def select_build() -> Commands:
     return [["cmake", "--preset", "demo", "-DBUILD_TESTING=OFF"], compile_programs]
 
 
-def plan_recommended_cluster() -> list[Job]:
+def plan_jobs(store: str) -> list[Job]:
+    storage_jobs = {
+        "minio": Job("fetching MinIO", python("minio", "require()"), needs_packages=False),
+        "garage": Job("compiling Garage", python("garage", "prepare()")),
+    }
     return [
         Job("installing the machines' Debian", python("boot.nspawn_machine", "make_root(print)"), needs_packages=False),
         Job("building the registry", python("registry", "program()"), needs_packages=False, niceness=5),
         Job("fetching docker", python("real_clients", "search_path('docker')")),
-        Job("packaging Garage", python("boot.recommended", "garage_package()")),
-    ]
-
-
-def plan_lighter_cluster() -> list[Job]:
-    if not os.environ.get("REGHA_LAB_REGISTRY") and not registry.find_without_building(3):
-        print("demo: the registry is Debian's docker-registry 2.8; REGHA_LAB_REGISTRY=3 builds Distribution 3")
-        os.environ["REGHA_LAB_REGISTRY"] = "2"
-    return [
-        Job("preparing the registry", python("registry", "program()"), needs_packages=False),
-        Job("fetching containerd", python("engines", "unpack('containerd', 'containerd')")),
+        storage_jobs[store],
+        Job("building regha", select_build(), niceness=10),
     ]
 
 
@@ -98,40 +91,25 @@ def prepare(jobs: list[Job], installation: subprocess.Popen[bytes]) -> None:
         raise LabError(f"{summary.failures[0][0]} has failed")
 
 
-def is_recommended_cluster(options: argparse.Namespace) -> bool:
-    if options.store:
-        return False
-    if garage.find():
-        return True
-    remedy = "the recommended cluster needs Garage; install it or micromamba, or let tests/check compile it"
-    if options.picture:
-        raise LabError(remedy)
-    print(f"demo: {remedy}\ndemo: running a lighter cluster, without systemd, TLS or a login")
-    return False
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(prog="tests/demo")
     parser.add_argument("--keep", action="store_true")
-    cluster = parser.add_mutually_exclusive_group()
-    cluster.add_argument("--picture")
-    cluster.add_argument("--store")
+    parser.add_argument("--picture")
+    parser.add_argument("--store", default="minio")
     options = parser.parse_args()
     if options.picture and not shutil.which("chromium"):
         parser.error("--picture needs the package chromium")
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
-    os.environ.setdefault("REGHA_GARAGE", "any")
+    os.environ.setdefault("REGHA_GARAGE", "crate")
+    os.environ.setdefault("REGHA_MINIO", "any")
     os.environ.setdefault("REGHA_DISTRIBUTION", "any")
     with (
-        subprocess.Popen([ROOT / "tests/bootstrap", "--demo"]) as installation,
+        subprocess.Popen([ROOT / "tests/bootstrap", f"--demo={options.store}"]) as installation,
         Progress(lambda: ", ".join(ACTIVE_STEPS) or "fetching packages"),
     ):
-        is_recommended = is_recommended_cluster(options)
-        jobs = plan_recommended_cluster() if is_recommended else plan_lighter_cluster()
-        prepare([*jobs, Job("building regha", select_build(), niceness=10)], installation)
-    script = ROOT / ("tests/boot/demo.py" if is_recommended else "tests/kit/demo.py")
-    os.execv(sys.executable, [sys.executable, "-B", script, *sys.argv[1:]])
+        prepare(plan_jobs(options.store), installation)
+    os.execv(sys.executable, [sys.executable, "-B", ROOT / "tests/boot/demo.py", *sys.argv[1:]])
 
 
 if __name__ == "__main__":

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Boots the recommended cluster on this machine, injects faults, and prints what the clients see."""
+"""Boots a cluster with setup's defaults on this machine, injects faults, and prints what the clients see."""
 
 import argparse
 import concurrent.futures
-import contextlib
 import pathlib
 import re
 import signal
@@ -15,9 +14,9 @@ import time
 import playground
 import real_clients
 from boot.client_machine import DOCKERD, ClientMachine, printed_commands
+from boot.minio_cluster import MinioCluster
 from boot.recommended import VIP, RecommendedCluster
 from boot.takeover import time_power_off
-from boot.traffic import Traffic
 from processes import run
 from progress import Progress
 from waiting import LabError, wait_for
@@ -25,6 +24,11 @@ from waiting import LabError, wait_for
 MB = 1000 * 1000
 LAYER_MB, LINK_LIMIT = 50, "tbf rate 40mbit burst 128kb latency 50ms"
 IMAGE = f"{VIP}:5000/demo"
+# By the name of the storage server's process: the cluster, and the first heading.
+STORES = {
+    "minio": (MinioCluster, "Four machines with a distributed MinIO get regha, TLS and a login"),
+    "garage": (RecommendedCluster, "Three machines get regha, Garage, TLS and a login"),
+}
 
 
 def sent_bytes(node):
@@ -32,8 +36,8 @@ def sent_bytes(node):
 
 
 class Demo:
-    def __init__(self, cluster):
-        self.cluster, self.started = cluster, time.monotonic()
+    def __init__(self, cluster, store):
+        self.cluster, self.store, self.started = cluster, store, time.monotonic()
         self.activity = "booting the machines and running setup"
 
     def log(self, text):
@@ -47,7 +51,7 @@ class Demo:
         return next(member for member in self.cluster.members if member is not node)
 
     def set_up(self):
-        print("\n== Three machines get Garage, TLS and a login")
+        print(f"\n== {STORES[self.store][1]}")
         self.log(f"n1# {self.cluster.setup_command()}")
         first = self.cluster.create().members[0]
         self.reghactl(first, "show cluster")
@@ -60,6 +64,7 @@ class Demo:
         self.client.shell(f"cd /opt; head -c {LAYER_MB}MB /dev/urandom >data; tar -c data | docker import - {IMAGE}")
         self.client.shell(f"docker push {IMAGE}; docker rmi {IMAGE}")
         self.log(f"docker has pushed {IMAGE}, {LAYER_MB} MB")
+        self.cluster.push("small", "1")
 
     def restore_power(self, node):
         self.activity = f"booting {node.node_name}"
@@ -72,7 +77,6 @@ class Demo:
         """Returns the lost node, which stays off. Any node can get the pull, so the VIP first moves to that one."""
         print("\n== The Active node loses power while it sends an image")
         self.activity = "docker is pulling"
-        self.cluster.push("small", "1")
         before = {node: sent_bytes(node) for node in self.cluster.members}
         for node in before:
             run(*f"tc -n {node.name} qdisc add dev eth0 root {LINK_LIMIT}".split())
@@ -97,16 +101,23 @@ class Demo:
         self.reghactl(self.other_than(sender), "show cluster")
         return sender
 
-    def planned_maintenance(self):
-        print("\n== The Active node is drained")
+    def hang_storage_server(self):
+        print("\n== The Active node's storage server hangs")
         active = self.cluster.active()
-        self.activity = f"draining {active.node_name}"
-        with contextlib.closing(Traffic(self.cluster)) as traffic:
-            self.reghactl(active, "drain")
-            self.reghactl(active, "ready")
-            failures = traffic.take_failures()
+        self.activity = "waiting for the VIP to move"
+        active.shell(f"pkill -STOP -x {self.store}")
+        started = time.monotonic()
+        self.log(f"{self.store} on {active.node_name} still accepts connections, but no longer answers")
+        wait_for("another Active node", lambda: self.cluster.active() is not active, 120, 0.1)
+        self.log(f"{time.monotonic() - started:.1f} s later, {self.cluster.active().node_name} had the VIP")
+        self.activity = "docker is pulling"
+        self.client.shell(f"docker pull {IMAGE}; docker rmi {IMAGE}")
+        self.log("docker has pulled the image")
+        self.reghactl(self.cluster.active(), "show cluster")
+        self.activity = f"waiting for {active.node_name} to serve again"
+        active.shell(f"pkill -CONT -x {self.store}")
         self.cluster.wait_healthy()
-        self.log(f"a client without retries has pushed and pulled {traffic.count} images, and {len(failures)} failed")
+        self.log(f"{self.store} on {active.node_name} answers again, and all nodes are well")
 
     def save_status_page(self, path):
         url = f"http://{self.cluster.active().address}:9651/"
@@ -132,16 +143,17 @@ def main():
     parser = argparse.ArgumentParser(prog="tests/demo", description=__doc__)
     parser.add_argument("--keep", action="store_true")
     parser.add_argument("--picture", type=pathlib.Path)
+    parser.add_argument("--store", choices=STORES, default="minio")
     options = parser.parse_args()
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
-    with RecommendedCluster() as cluster:
-        demo = Demo(cluster)
+    with STORES[options.store][0]() as cluster:
+        demo = Demo(cluster, options.store)
         with Progress(lambda: demo.activity):
             demo.set_up()
             if options.picture:
                 demo.save_status_page(options.picture.resolve())
-            demo.planned_maintenance()
+            demo.hang_storage_server()
             lost_node = demo.power_off_during_pull()
             if options.keep:
                 demo.restore_power(lost_node)

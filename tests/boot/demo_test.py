@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The commands that `tests/demo --keep` prints work on the recommended cluster, and Ctrl-C removes that cluster."""
+"""The commands that `tests/demo --keep` prints work on its cluster, and Ctrl-C removes that cluster."""
 
 import pathlib
 import re
@@ -9,7 +9,6 @@ import threading
 
 import pytest
 
-import garage
 from boot.run import say
 from paths import ROOT
 from processes import run
@@ -34,11 +33,10 @@ def succeeds(*command):
     return subprocess.run(command, check=False, timeout=120).returncode == 0
 
 
-@pytest.fixture
-def demo():
-    if not garage.find():
-        pytest.skip(garage.MISSING)
-    with subprocess.Popen([ROOT / "tests/demo", "--keep"], stdout=subprocess.PIPE, text=True) as process:
+@pytest.fixture(params=["minio", "garage"])
+def demo(request):
+    command = [ROOT / "tests/demo", "--keep", "--store", request.param]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
         deadline = threading.Timer(DEADLINE_S, process.terminate)
         deadline.start()
         yield process

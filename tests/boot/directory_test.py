@@ -23,7 +23,7 @@ GARBAGE = f"{DIRECTORY}/docker/registry/v2/blobs/sha256/aa/{DIGEST}/data"
 
 
 def setup(machine, *options):
-    return machine.output("reghactl", "setup", "--yes", "--address", VIP, *options, seconds=240)
+    return machine.output("reghactl", "setup", "--yes", "--open", "--no-tls", "--address", VIP, *options, seconds=240)
 
 
 def mount(machine):
@@ -88,7 +88,7 @@ def the_directory_can_change(machine):
 
 def a_node_joins_only_with_the_mount(second):
     first = second.peer
-    status, output = setup(first, "--folder", DIRECTORY, "--nodes", " ".join(ADDRESSES), "--shared-config")
+    status, output = setup(first, "--folder", DIRECTORY, "--nodes", " ".join(ADDRESSES))
     expect(status == 0, output)
     join = re.search(r"^ +(reghactl setup --join .*)$", output, re.M)[1]
     second.run("umount", MOUNT_POINT)

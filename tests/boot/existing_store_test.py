@@ -14,11 +14,11 @@ pytestmark = [pytest.mark.long, pytest.mark.steps]
 def cluster():
     with MinioCluster() as cluster:
         cluster.open()
-        cluster.set_up("--tls")
-        first, *others = cluster.members = [cluster.nodes[name] for name in ("n1", "n2", "n3")]
-        for node in others:
-            node.write("/root/join", first.run("cat", "/run/regha/join"), 0o600)
-            node.shell("reghactl setup --yes --join join")
+        cluster.paste_join_line(cluster.set_up("--open"), "n2", "n3")
+        first = cluster.members[0]
+        # Leaves the files as if they had been written by hand.
+        cluster.on_all(lambda node: node.shell("systemctl stop reghad; rm -r /etc/regha/shared /var/lib/regha/bundles"))
+        cluster.on_all(lambda node: node.shell("systemctl start reghad regha-drain"))
         cluster.trust(first.read("/etc/regha/ca.crt"))
         cluster.wait_healthy()
         yield cluster

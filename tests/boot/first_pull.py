@@ -343,18 +343,17 @@ def start_again(node, package):
              f"! grep -rs {SECRET} /etc/regha /etc/docker && rm -rf /etc/regha /etc/docker/registry/* && apt-get install -q -y /home/{USER}/{package.name}", seconds=300)
 
 
-def with_yes_and_a_join_file(cluster):
-    """--yes alone keeps plain HTTP, no login and /run/regha/join."""
+def an_open_registry_needs_two_options(cluster):
     cluster.all(lambda node: start_again(node, pathlib.Path(cluster.package)))
     cluster.nodes[0].write("/root/secret", SECRET, 0o600)
-    told = cluster.terminals[0].run(f"sudo reghactl setup --yes --address {VIP} --access-key {KEY} --secret-file /root/secret")
+    told = cluster.terminals[0].run(f"sudo reghactl setup --yes --open --no-tls --address {VIP} "
+                                    f"--access-key {KEY} --secret-file /root/secret")
     expect(f"The registry answers at http://{REGISTRY}" in told and "the registry is open" in told, told[-3000:])
-    join = re.search(r"^  (scp .*)$", told, re.M)[1]
+    join = re.search(r"^  (sudo reghactl setup --join .*)$", told, re.M)[1]
     cluster.all(lambda terminal: terminal.run(join), cluster.terminals[1:])
     cluster.client.paste(told, Hands())
     cluster.client.run(readme("The first pull")[-1])
     expect(cluster.client.anonymous_push("http") == "202", "a push needs a login")
-    expect(all(node.status("test", "-e", "/etc/regha/shared") != 0 for node in cluster.nodes), "the configuration is shared")
     all_take_part(cluster)
 
 
@@ -363,7 +362,7 @@ def holder(cluster):
 
 
 CASES = (three_fresh_machines, from_readme_to_the_first_pull, all_take_part, the_registry_logs_no_errors,
-         again_it_changes_nothing, an_upgrade_loses_no_request, with_a_certificate, with_yes_and_a_join_file)
+         again_it_changes_nothing, an_upgrade_loses_no_request, with_a_certificate, an_open_registry_needs_two_options)
 
 
 def run_case(case, cluster):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""README's demo and check on fresh Debian systems, beside those of release 0.5.0, and the demo in a container.
+"""README's demo and check on fresh Debian systems, beside those of the latest release, and the demo in a container.
 
 They run the last commit, with this host's access to the network. Their durations are figures for an idle machine.
 With -s, each line of output has its time.
@@ -18,6 +18,7 @@ import pytest
 from boot import toolchain
 from boot.fresh_system import container_command, fresh_system, network_settings
 from boot.run import say
+from lab import LATEST_RELEASE
 from paths import ROOT
 
 pytestmark = pytest.mark.long
@@ -30,10 +31,8 @@ mount -t tmpfs -o mode=755 tmpfs run
 mkdir -p host && pivot_root . host && umount -l /host
 exec "/srv/regha/$2"
 """
-REFERENCE = "66119ef2"
 SILENCE_LIMIT_S = 20
-# With and without micromamba. If Garage cannot be fetched, the demo would run the lighter cluster in both cases.
-DEMO_ENDINGS = {True: "All machines have been removed.", False: "All namespaces and processes have been removed."}
+DEMO_ENDING = "All machines have been removed."
 
 
 class Timing(typing.NamedTuple):
@@ -57,12 +56,12 @@ def time_output(argv, environment):
     return Timing(times[-1] - times[0], max(end - start for start, end in itertools.pairwise(times)), line.strip())
 
 
-def time_cold_run(commit, command, has_micromamba):
-    """The system has the toolchain. micromamba provides Garage, so that the demo runs the recommended cluster."""
+def time_cold_run(commit, command):
+    """The system has the toolchain. micromamba provides MinIO and Garage, which are otherwise compiled."""
     if not shutil.which("micromamba"):
         pytest.skip("needs micromamba")
     environment = network_settings() | {"PATH": f"{toolchain.PATH}:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root"}
-    with fresh_system(commit, has_micromamba) as root:
+    with fresh_system(commit, has_micromamba=True) as root:
         toolchain.install(root)
         timing = time_output(["unshare", "--mount", "sh", "-c", ENTER, "sh", root, command], environment)
     say(f"{command} of {commit}: {timing}")
@@ -70,13 +69,12 @@ def time_cold_run(commit, command, has_micromamba):
 
 
 @pytest.mark.benchmark
-@pytest.mark.parametrize("has_micromamba", [True, False], ids=["micromamba", "bare"])
-@pytest.mark.parametrize(("command", "share"), [("demo", 0.6), ("check", 1)], ids=["demo", "check"])
-def test_cold_run(command, share, has_micromamba):
+@pytest.mark.parametrize(("command", "share"), [("demo", 2 / 3), ("check", 1.1)], ids=["demo", "check"])
+def test_cold_run(command, share):
     """The reference runs second, so a mirror's cache can only favour it."""
-    current, reference = (time_cold_run(commit, f"tests/{command}", has_micromamba) for commit in ("HEAD", REFERENCE))
-    figure = f"{current}; {current.seconds / reference.seconds:.0%} of {REFERENCE}: {reference}"
-    ending = DEMO_ENDINGS[has_micromamba] if command == "demo" else " 0 failed, 0 skipped"
+    current, reference = (time_cold_run(commit, f"tests/{command}") for commit in ("HEAD", LATEST_RELEASE))
+    figure = f"{current}; {current.seconds / reference.seconds:.0%} of {LATEST_RELEASE}: {reference}"
+    ending = DEMO_ENDING if command == "demo" else " 0 failed, 0 skipped"
     assert current.last_line.endswith(ending), current.last_line
     assert current.silence_s < SILENCE_LIMIT_S and current.seconds <= share * reference.seconds, figure
     return figure
@@ -91,5 +89,5 @@ def test_container():
         words = documented[1].replace(" -it", "").replace("$PWD", f"{root}/srv/regha")
         options = shlex.split(words.replace("$(command -v micromamba)", shutil.which("micromamba")))
         timing = time_output(container_command(root, options, documented[2]), None)
-    assert timing.last_line == DEMO_ENDINGS[True]
+    assert timing.last_line == DEMO_ENDING
     return str(timing)

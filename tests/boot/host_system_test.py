@@ -10,7 +10,7 @@ from waiting import wait_for
 
 pytestmark = pytest.mark.long
 
-SETUP = f"reghactl setup --yes --nodes 10.0.0.11 --vip {VIP}"
+SETUP = f"reghactl setup --yes --open --no-tls --nodes 10.0.0.11 --vip {VIP}"
 ZONES = {
     "n1": "--zone=dmz --add-interface=eth0",
     "n2": "--zone=work --add-source=10.0.0.8/29",

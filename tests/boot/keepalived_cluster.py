@@ -68,6 +68,7 @@ class Design:
     script: str = ""
     has_containers: bool = False
     has_login: bool = False
+    has_distribution_3: bool = True
 
 
 class DockerNode(MinioNode):
@@ -148,7 +149,7 @@ class KeepalivedCluster(MinioCluster):
         return root_with(say, *(("containerd", "docker.io") if self.design.has_containers else ()), *PACKAGES)
 
     def prepare_node(self, node, program):
-        node.prepare(program, self.build if node.node_name == "n1" else self.regha, needs_registry=False)
+        node.prepare(program, self.build if node.node_name == "n1" else self.regha, self.design.has_distribution_3)
 
     def create(self):
         self.open()
@@ -194,10 +195,10 @@ class KeepalivedCluster(MinioCluster):
         docker.push_new("first")
         docker.shell("docker tag $REGISTRY/docker/app:first $REGISTRY/team/app:v1; docker push $REGISTRY/team/app:v1")
 
-    def migrate(self, load=None):
+    def migrate(self, load=None, page=PAGE):
         """Runs the page's commands. Returns when the announced interruption began and ended."""
         convert, configure, on_backup, on_primary, share, check = guide.blocks(
-            "A REGISTRY ON MINIO", network="10.0.0.", page=PAGE
+            "A REGISTRY ON MINIO", network="10.0.0.", page=page
         )
         status, report = self.primary.try_shell(convert)
         assert status == 0 or "the script now runs as hook_user" in report, report

@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+import registry
 from boot.first_pull import readme
 from boot.keepalived_cluster import Design, KeepalivedCluster, Load
 from boot.operate import CONFIG_YML, REGHA_CONF
@@ -20,7 +21,7 @@ DESIGNS = {
     "curl": Design("active-active", "/usr/bin/curl -sf http://localhost:9000/minio/health/live"),
     "containers": Design("active-standby", "/bin/sh -c 'docker ps | grep -q minio'", has_containers=True),
     # keepalived would resolve the link pidof, and run killall5.
-    "pidof": Design("active-active", "/bin/sh -c 'pidof minio'"),
+    "pidof": Design("active-active", "/bin/sh -c 'pidof minio'", has_distribution_3=False),
     "none": Design("active-standby", has_login=True),
 }
 
@@ -63,6 +64,7 @@ def test_migration_interrupts_clients_only_as_announced(cluster):
         load.wait_for_new_push()
     assert not [error for first, last, error in load.failures if last < started or first > ended]
     load.check_pushes()
+    assert (registry.PROGRAMS[3] in cluster.primary.read(REGHA_CONF)) == cluster.design.has_distribution_3
     cluster.on_all(lambda node: node.shell("systemctl is-enabled regha-drain; systemctl is-active regha-drain"))
     pushes = len(load.image_ids) + len(load.copies)
     return f"{pushes} pushes kept; {len(load.failures)} transfers failed in a step of {ended - started:.0f} s"
@@ -94,7 +96,7 @@ def test_edit_on_a_backup_reaches_all_nodes(cluster):
 @pytest.mark.long
 def test_hung_registry_is_replaced(cluster):
     cluster.wait_redundant()
-    cluster.active().shell("pkill -STOP -x docker-registry")
+    cluster.active().shell("pkill -STOP -x '(docker-)?registry'")
     return wait_until_served(cluster)
 
 

@@ -6,7 +6,6 @@ import json
 import pytest
 
 from boot.kept_store import (
-    ADOPT,
     MOVE,
     OLD_DIRECTORY,
     REPOSITORY,
@@ -42,10 +41,10 @@ def check_images(cluster, part):
 
 
 @for_each_kept("adoption")
-def test_adoption(cluster, part):
+def test_takeover_ends_with_a_move(cluster, part):
     first = cluster.nodes["n1"]
-    cluster.paste_join_line(first.shell(ADOPT), *FIRST_NODES[1:])
-    first.shell(f"{ADOPT}; rm -r {OLD_DIRECTORY}/docker")
+    cluster.paste_join_line(first.shell("reghactl setup --yes"), *FIRST_NODES[1:])
+    first.shell(f"{MOVE}; rm -r {OLD_DIRECTORY}/docker")
     cluster.wait_healthy()
     log_in_as_before_adoption(cluster, VIP)
     check_images(cluster, part)

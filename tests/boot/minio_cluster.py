@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Booted machines with an existing MinIO, for the clusters that `reghactl setup` makes without --recommended.
-
-Their store is independent of the node list, and they can start without a login or a shared configuration.
-"""
+"""Booted machines with an existing MinIO. That store is independent of the node list."""
 import io
 import json
 import os
@@ -166,6 +163,18 @@ class MinioCluster(BootedCluster):
                            json.dumps({access_key: {"version": 1, "policy": "readwrite"}}))
         done = self._put("minio/admin/v3/import-iam", archive.getvalue())
         expect(done.returncode == 0, f"MinIO does not add {access_key}: {done.stdout + done.stderr}")
+
+    @staticmethod
+    def setup_command():
+        nodes = ",".join(map("=".join, ADDRESSES.items()))
+        return f"reghactl setup --yes --vip {VIP} --nodes {nodes} --access-key {ACCESS_KEY} --secret-file /root/secret"
+
+    def create(self):
+        """All four nodes, with setup's defaults."""
+        self.open()
+        self.members = list(self.nodes.values())
+        self.members[0].write("/root/secret", SECRET_KEY, 0o600)
+        return self.set_up_and_join()
 
     def set_up(self, options):
         """Runs setup on n1 for the nodes n1 to n3, and returns its output."""

@@ -1,17 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Four minimal machines with MinIO and the self-contained package serve docker through the loss of each one."""
 
-import json
 import time
 
 import pytest
 
 from boot.client_machine import DockerMachine, printed_commands
-from boot.minio_cluster import ACCESS_KEY, SECRET_KEY, MinioCluster
+from boot.minio_cluster import MinioCluster
 from boot.nspawn_machine import codename
 from boot.offline_root import offline_root
 from boot.operate import REGHA_CONF
-from boot.recommended import ADDRESSES, COMMAND_TIMEOUT_S, VIP
+from boot.recommended import ADDRESSES
 from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
@@ -19,25 +18,11 @@ RUNNING_REGISTRIES = {"active-active": 4, "active-standby": 1}
 OUTAGE_LIMIT_S = 15
 
 
-def set_up(cluster):
-    """Returns the password."""
-    first, *others = cluster.members = list(cluster.nodes.values())
-    first.write("/root/secret", SECRET_KEY, 0o600)
-    command = f"""reghactl setup --recommended --yes --json --vip {VIP} --access-key {ACCESS_KEY}
-        --secret-file /root/secret --nodes {",".join(map("=".join, ADDRESSES.items()))}"""
-    result = json.loads(first.run(*command.split(), seconds=COMMAND_TIMEOUT_S))
-    for node in others:
-        node.shell(f"reghactl setup --join - <<<{result['token']}")
-    cluster.wait_healthy()
-    return result["password"]
-
-
 @pytest.fixture(scope="module")
 def cluster(open_cluster, self_contained):
     root = offline_root(codename(), ("polkitd", "libnss-myhostname"), ())
     with open_cluster(MinioCluster, regha=self_contained.deb, minimal_root=root) as cluster:
-        cluster.open()
-        password = set_up(cluster)
+        password = cluster.create().client.login[1]
         cluster.docker = cluster.enter_context(DockerMachine()).start(cluster.lan, "10.0.0.201")
         cluster.docker.start_docker()
         cluster.docker.paste(printed_commands(cluster.members[0]), password)

@@ -20,7 +20,6 @@ from waiting import wait_for
 REGHA_CONF, CONFIG_YML = "/etc/regha/regha.conf", "/etc/docker/registry/config.yml"
 OPERATE = ROOT / "man/regha-operate.7.md"
 RECOVER = ROOT / "man/regha-recover.7.md"
-LEGACY = ROOT / "man/regha-legacy.7.md"
 CLUSTER_KEY = "/etc/regha/cluster.key"
 CONFIG_DIRECTORIES = ("etc/regha", "etc/docker/registry")
 # Root's own state, the files of one node, and saved copies
@@ -28,7 +27,7 @@ LOCAL_FILE = re.compile(r"^etc/regha/(shared|local)/|\.(unpublished|before-setup
 
 
 def section(heading, page=None):
-    text = page.read_text() if page else OPERATE.read_text() + RECOVER.read_text() + LEGACY.read_text()
+    text = page.read_text() if page else OPERATE.read_text() + RECOVER.read_text()
     match = re.search(rf"^#+ {re.escape(heading)}\n(.*?)^#+ ", text, re.M | re.S)
     expect(match, f"the guide has no heading {heading}")
     return match[1]
@@ -96,19 +95,45 @@ def prepare_for_package(node):
         node.shell(inline("Upgrade regha", "reghactl switchover"))
 
 
+def try_to_install(node, package):
+    shutil.copy(package, node.path("/root/regha.deb"))
+    return node.try_shell("trap 'rm regha.deb' EXIT; apt-get install --yes --allow-downgrades ./regha.deb")
+
+
+def install_with_demanded_edits(cluster, node, package):
+    """Returns the keys that the package has demanded, having changed nothing, and that were then set."""
+    before = node.shell("dpkg-query --show regha; sha256sum /usr/sbin/reghad; pidof reghad")
+    status, output = try_to_install(node, package)
+    if status == 0:
+        return []
+    expect("nothing was upgraded" in output, output)
+    expect(node.shell("dpkg-query --show regha; sha256sum /usr/sbin/reghad; pidof reghad") == before, "it has begun")
+    keys = re.findall(r"set (require_login = false)", output)
+    if "line for command" in output:
+        keys += re.findall(r"\bcommand = \(.*?\)", node.shell("reghad -t --dump"))
+    editors = [node] if node.path("/etc/regha/shared").exists() else cluster.members
+    for editor in editors:
+        editor.edit(REGHA_CONF, r'\bconfig = "', "".join(f"{key}; " for key in keys) + r"\g<0>")
+    if node.path("/etc/regha/shared").exists():
+        status, output = try_to_install(node, package)
+        expect(status != 0 and "Publish this node's edits" in output, f"an edit counts before it is applied: {output}")
+    for editor in editors:
+        editor.shell("reghactl apply")
+    cluster.wait_healthy()
+    prepare_for_package(node)
+    status, output = try_to_install(node, package)
+    expect(status == 0, output)
+    return [key.split()[0] for key in keys]
+
+
 def install_in_turn(cluster, nodes, package):
-    """Upgrades or downgrades the nodes, the Active one last."""
+    """Upgrades or downgrades the nodes, the Active one last. Returns the keys that the package has demanded."""
+    keys = []
     for node in sorted(nodes, key=lambda node: node.has_vip()):
         prepare_for_package(node)
-        # As NEWS.md advises, because the issuer of that release drops its open requests.
-        needs_drain = "0.4.0" in running_version(node)
-        if needs_drain:
-            node.shell("reghactl drain")
-        shutil.copy(package, node.path("/root/regha.deb"))
-        node.shell("apt-get install --allow-downgrades ./regha.deb; rm regha.deb")
-        if needs_drain:
-            node.shell("reghactl ready")
+        keys += install_with_demanded_edits(cluster, node, package)
         cluster.wait_healthy()
+    return keys
 
 
 def printed_password(output):

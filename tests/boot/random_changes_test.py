@@ -225,7 +225,7 @@ class Sequence:
 def run_sequence(cluster, seed, count):
     cluster.open()
     cluster.add_s3_user("registry2", S3_KEYS["registry2"])
-    cluster.paste_join_line(cluster.set_up("--shared-config --tls --login alice"), "n2", "n3")
+    cluster.paste_join_line(cluster.set_up("--no-roles --login alice"), "n2", "n3")
     cluster.trust(cluster.nodes["n1"].read("/etc/regha/ca.crt"))
     sequence, anonymous = Sequence(cluster, seed), AnonymousClient(cluster)
     cluster.callback(sequence.pool.shutdown)

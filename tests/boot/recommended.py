@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The cluster that README recommends: `reghactl setup --recommended` on three booted machines.
+"""The cluster that README recommends: `reghactl setup` with its defaults on three booted machines.
 
 It has the created Garage, TLS, roles and a private VIP. The fixture `recommended` in conftest.py provides it.
 minio_cluster.py shares the base classes.
@@ -224,6 +224,20 @@ class BootedCluster(contextlib.ExitStack):
             if node not in self.members:
                 self.members.append(node)
 
+    def set_up_and_join(self, *options):
+        """Runs setup_command() with `options` on the first member, and the join line on the others."""
+        first, *others = self.members
+        result = json.loads(first.run(*self.setup_command().split(), *options, "--json", seconds=COMMAND_TIMEOUT_S))
+        for node in others:
+            node.shell(f"reghactl setup --join - <<<{result['token']}")
+        self.log_in(result["password"])
+        self.wait_healthy()
+        return self
+
+    def log_in(self, password):
+        tls = ssl.create_default_context(cadata=self.members[0].read("/etc/regha/ca.crt"))
+        self.client = RegistryClient(self.lan.name, f"{VIP}:5000", tls, ("admin", password))
+
     def wait_healthy(self, seconds=360, ignored_codes=frozenset()):
         def is_healthy(node):
             status = node.status("reghactl", "nagios")
@@ -284,24 +298,15 @@ class RecommendedCluster(BootedCluster):
 
     @staticmethod
     def setup_command():
-        """README's command, with the answers as options."""
+        """README's command, with the answers as options. Only the previous release needs --recommended."""
         nodes = ",".join(f"{name}={ADDRESSES[name]}" for name in FIRST_NODES)
         return f"reghactl setup --recommended --yes --nodes {nodes} --address {VIP} --create-store {DIRECTORY}"
 
     def create(self, *options):
         """`options` are added to the first setup."""
         self.boot(*FIRST_NODES)
-        first, *others = self.members = [self.nodes[name] for name in FIRST_NODES]
-        result = json.loads(first.run(*self.setup_command().split(), *options, "--json", seconds=COMMAND_TIMEOUT_S))
-        for node in others:
-            node.shell(f"reghactl setup --join - <<<{result['token']}")
-        self.log_in(result["password"])
-        self.wait_healthy()
-        return self
-
-    def log_in(self, password):
-        tls = ssl.create_default_context(cadata=self.members[0].read("/etc/regha/ca.crt"))
-        self.client = RegistryClient(self.lan.name, f"{VIP}:5000", tls, ("admin", password))
+        self.members = [self.nodes[name] for name in FIRST_NODES]
+        return self.set_up_and_join(*options)
 
     @contextlib.contextmanager
     def one_serving_node(self):
@@ -322,7 +327,11 @@ class RecommendedCluster(BootedCluster):
         self.client.using(reuses_connection=False).pull(repository, tag)
 
     def configure_gc(self, settings):
-        """Replaces the group `gc` that setup has written. `settings` is the text between its braces."""
+        """Replaces the group `gc` that setup has written. `settings` is the text between its braces.
+
+        Unless it has an undo period, there is none, so that a test sees the data go.
+        """
         node = self.members[0]
+        settings += "" if "keep_deleted" in settings else ' keep_deleted = "0s";'
         node.edit("/etc/regha/regha.conf", r"\bgc = \{([^{}]|\{[^{}]*\})*\}", f"gc = {{ {settings} }}")
         node.shell("reghactl apply")

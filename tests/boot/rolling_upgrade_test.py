@@ -41,7 +41,7 @@ def releases(cluster):
 def test_two_releases_share_the_cluster(cluster, self_contained):
     new, _, old = sorted(cluster.members, key=lambda node: node.has_vip())
     with under_load(cluster):
-        install_in_turn(cluster, [new], self_contained.deb)
+        assert install_in_turn(cluster, [new], self_contained.deb) == ["command"]
         assert len(releases(cluster)) == 2
         for node, user in ((new, "from-new"), (old, "from-old")):
             password = printed_password(node.shell(f"reghactl user add {user} --role pull"))

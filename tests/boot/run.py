@@ -453,10 +453,9 @@ def left_processes(machine):
     return machine.output("ps", "-u", users, "-o", "pid=,user=,args=")[1].strip()
 
 
-def left_cgroups(machine):
-    """find fails if systemd removes a cgroup during the search, so its error counts as a leftover."""
-    _, out = machine.output("find", "/sys/fs/cgroup", "-type", "d", "-name", "*regha*")
-    return sorted({os.path.basename(path) for path in out.split()} - {"system-regha\\x2dregistry.slice"})
+def list_unit_processes(machine):
+    """Unlike left_processes(), this includes root's processes, such as those of a unit that a timer has started."""
+    return [line for line in machine.run("ps", "-e", "-ww", "-o", "unit:60=,args=").splitlines() if line.startswith("regha")]
 
 
 def stop_leaves_nothing(machine):
@@ -467,7 +466,10 @@ def stop_leaves_nothing(machine):
         machine.show(unit, "ActiveState") == "inactive" for unit in UNITS), 60, 0.1)
     wait_for("the end of all processes", lambda: not left_processes(machine))
     expect(not has_address(machine), "the address is still there")
-    wait_for("systemd to remove regha's cgroups", lambda: not left_cgroups(machine), every=0.1)
+    try:
+        wait_for("the end of every unit's processes", lambda: not list_unit_processes(machine), every=0.1)
+    except LabError as error:
+        raise LabError(f"{error}: {list_unit_processes(machine)}") from None
     rules = machine.run("nft", "list", "ruleset").strip()
     expect(not rules, f"rules: {rules[:200]}")
 

@@ -25,7 +25,7 @@ class Cluster(MinioCluster):
 
 def set_up(cluster):
     cluster.open()
-    output = cluster.set_up("--shared-config --tls --login alice")
+    output = cluster.set_up("--no-roles --login alice")
     cluster.paste_join_line(output, "n2", "n3")
     cluster.client = cluster.client.using(login=("alice", re.search(r"shown only now:\s+(\S+)", output)[1]))
     cluster.trust(cluster.nodes["n1"].read("/etc/regha/ca.crt"))

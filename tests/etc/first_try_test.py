@@ -87,7 +87,7 @@ class Hosts(unittest.TestCase):
             (UBUNTU, "tests/check --quick", "--quick"),
             (UBUNTU, "REGHA_ANY_SYSTEM=1 tests/demo", "--fetch"),
             (NOBODY, "tests/check --quick", "--unit"),
-            (HOSTS[-1][0], "tests/demo --store folder", "--fetch"),
+            ("", "tests/demo --store garage", "--fetch"),
         ):
             self.assertEqual(self.run_on(host, command).stdout, f"installs {packages}\n")
 

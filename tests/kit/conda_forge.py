@@ -16,6 +16,7 @@ VERSIONS = {
     "docker-compose": "2.40.1",
     "kubernetes-helm": "4.2.0",
     "kubernetes-node": "1.34.3",
+    "minio-server": "2025.01.20.14.49.07",
     "oras": "1.2.3",
     "seaweedfs": "4.18",
     "syft": "1.44.0",

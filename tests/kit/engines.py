@@ -20,6 +20,7 @@ from waiting import wait_for
 
 UNPACKED = golang.FOLDER / "engines"
 LIBRARY = "go.podman.io/image/v5@v5.42.1"
+PRIVATE_DIRECTORIES = ("/run", "/var/lib", "/opt", "/usr/local/share/ca-certificates")
 ENVIRONMENT = {"PATH": f"{UNPACKED}/usr/sbin:{UNPACKED}/usr/bin:{PATH}"}
 PORTS = range(40000, 40400)
 
@@ -51,7 +52,7 @@ def build_podman_pull():
 class Engine(Machine):
     def __init__(self, cluster, name, address, daemon, pull, forget):
         super().__init__(name, [["bind", str(cluster.give_etc(name)), "/etc"],
-                                *(["tmpfs", path, "mode=755"] for path in ("/run", "/var/lib", "/opt"))])
+                                *(["tmpfs", path, "mode=755"] for path in PRIVATE_DIRECTORIES)])
         self.address, self._pull, self._forget = address, pull, forget
         self.log = cluster.logs / f"{name}.log"
         cluster.switch_on(cluster.add(self), address)

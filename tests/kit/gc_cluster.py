@@ -22,7 +22,7 @@ ON_GARAGE = os.environ.get("REGHA_LAB_STORE") == "garage"
 class Collected(garage.GarageCluster if ON_GARAGE else Cluster):
     """The registries have a cache, which would go on to offer a deleted blob."""
     endpoint = "http://127.0.0.1:9000"
-    gc = 'grace = "1s"; settle = "1s";'
+    gc = 'grace = "1s"; settle = "1s"; keep_deleted = "0s";'
 
     def __init__(self):
         super().__init__()
@@ -47,7 +47,7 @@ class CachingGarage(garage.GarageCluster):
     registry_extra = ""
 
     def configure(self):
-        super().configure(registry_extra=self.registry_extra + 'gc = { grace = "1s"; settle = "3s"; }; ')
+        super().configure(registry_extra=self.registry_extra + 'gc = { grace = "1s"; settle = "3s"; keep_deleted = "0s"; }; ')
         text = (self.nodes[0].etc / registry.PATH.removeprefix("/etc/")).read_text()
         self.write(registry.PATH, text.replace("  delete:", CACHE + "  delete:"), 0o640, "docker-registry")
 

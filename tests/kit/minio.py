@@ -5,6 +5,7 @@ import shutil
 import sys
 import unittest
 
+import conda_forge
 import golang
 from waiting import LabError, wait_for
 
@@ -15,17 +16,27 @@ ENVIRONMENT = {"MINIO_ROOT_USER": USER, "MINIO_ROOT_PASSWORD": PASSWORD, "HOME":
 VOLUMES = "http://192.0.2.{11...14}:9000/srv/d1"
 
 
+def find_pinned():
+    """The community edition comes as source only; this is its documented way."""
+    return shutil.which("minio") or golang.cached("minio") or golang.build("minio", SOURCE, "-tags", "kqueue")
+
+
+def find_without_building():
+    return golang.cached("minio") or conda_forge.find("minio-server", "minio")
+
+
 def find():
     """Path of a MinIO server, or None where none can be had."""
     asked = os.environ.get("REGHA_MINIO")
     if asked == "none":
         return None
+    if asked == "any":
+        return find_without_building() or find_pinned()
     if asked:
         if not os.access(asked, os.X_OK):
             raise LabError(f"REGHA_MINIO={asked} is no program")
         return asked
-    # The community edition comes as source only; this is its documented way.
-    return shutil.which("minio") or golang.cached("minio") or golang.build("minio", SOURCE, "-tags", "kqueue")
+    return find_pinned()
 
 
 def require():

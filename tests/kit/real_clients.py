@@ -63,6 +63,7 @@ class ClientMachine(engines.Engine):
         self.environment = {"PATH": path, "HOME": "/run", "PASSWORD": cluster.password, "SSL_CERT_FILE": CA_FILE,
                             "REGISTRY_AUTH_FILE": AUTH_FILE, "DOCKER_CONFIG": "/run/auth", "TMPDIR": "/opt"}
         commands = cluster.nodes[0].ctl_json("certificate", "ca")["instructions"].splitlines()
+        self.shell("rm -f /etc/ca-certificates/update.d/*")  # These hooks write outside /etc.
         self.shell("\n".join(line for line in commands if "docker login" not in line))
         login = {"auths": {REGISTRY: {"auth": authorization(cluster.api.login)["Authorization"].split()[1]}}}
         self.shell(f"mkdir /run/auth && cat >{AUTH_FILE}", text_in=json.dumps(login))

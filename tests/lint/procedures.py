@@ -13,6 +13,11 @@ FOR_OTHER_CLUSTERS = {
     "Recover a deleted backup",  # with a backup in a bucket
     "Recover from a lost majority",  # with a store outside the nodes
     "Repair a tag after a cancelled push",  # with another Garage
+    "Turn on TLS with regha's CA",  # without TLS
+    "Require a login",  # without a login
+    "Turn on the shared configuration",  # with hand-written files
+    "Remove a node by hand",
+    "Rotate the cluster key by hand",
 }
 
 

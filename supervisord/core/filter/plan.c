@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "supervisord/core/filter/plan.h"
 
+#include <stdio.h>
+
 #define PROXY_BYPASS_NAME "@proxy" /* No registry can have this name. */
 
 static_assert(NET_FILTER_SOURCES_MAX >=

@@ -63,23 +63,6 @@ def test_without_majority(cluster):
     return f"refused: {answer.stdout.strip() or answer.stderr.strip()}"
 
 
-def test_rolled_back(cluster):
-    cluster.restore()
-    primary = cluster.wait_primary()
-    wait_for("all nodes to be heard", lambda: bundle(primary)["heard"] == 4 and bundle(primary)["state"] == "confirmed",
-             SECONDS)
-    history = primary.ctl_json("bundle", "history")
-    require(len(history) >= 2, f"nothing to roll back to: {history}")
-    now, former = history[0], history[1]
-    answer = primary.ctl("bundle", "rollback", now["registry"], str(former["generation"]), seconds=40)
-    generation = bundle(primary)["generation"]
-    require(generation > now["generation"], f"no new generation: {answer.stdout}")
-    require(bundle(primary)["digest"] == former["digest"], "another bundle than the former one is current")
-    wait_for("the former bundle to be run", lambda: is_current(cluster, primary, former["digest"]), SECONDS)
-    wait_for("the files to be shown as another bundle", lambda: bundle(primary)["differs"], SECONDS)
-    return f"generation {generation} has the bundle of {former['generation']} and runs"
-
-
 def test_damaged(cluster):
     """Of a running node: its registry runs on, and the bundle comes again from a node that has it."""
     cluster.restore()

@@ -136,7 +136,7 @@ def set_up_first_node(cluster, *options):
     n1 = cluster.nodes[0]
     for node in cluster.nodes:
         erase(node)
-    done = ctl(n1, "setup", "--yes", "--shared-config", *options, "--address", VIP, "--bucket", minio.BUCKET,
+    done = ctl(n1, "setup", "--yes", *options, "--address", VIP, "--bucket", minio.BUCKET,
                "--nodes", " ".join(node.address for node in cluster.nodes[:3]), "--access-key", minio.USER,
                environment={"REGHA_SECRET_KEY": minio.PASSWORD})
     cluster.start([n1])
@@ -144,30 +144,11 @@ def set_up_first_node(cluster, *options):
     return token_of(done)
 
 
-def test_join_file(cluster):
-    """Without a shared configuration, the join file brings every file that the configuration names."""
-    n1, n2 = cluster.nodes[:2]
-    cluster.configure(registry_extra='credentials = "puller"; environment_file = "/etc/regha/registry.env"; ')
-    erase(n2)
-    auth = "auth:\n  htpasswd:\n    realm: lab\n    path: /etc/docker/registry/htpasswd\n"
-    files = {"/etc/regha/credentials/puller": "user:password\n", "/etc/regha/registry.env": "A=b\n",
-             "/etc/docker/registry/htpasswd": "user:x\n", registry.PATH: registry.configuration() + auth}
-    for path, text in files.items():
-        n1.write(path, text, 0o600)
-    ctl(n1, "setup", "--yes")
-    n1.run("cp", "/run/regha/join", "/media/join")
-    ctl(n2, "setup", "--yes", "--join", "/media/join")
-    require(all(read(n2, path) == text for path, text in files.items()), "a file differs")
-    n2.run("runuser", "-u", "docker-registry", "cat", "/etc/docker/registry/htpasswd")
-    require(n2.run("stat", "-c", "%U %a", "/etc/regha/credentials/puller", KEY).stdout == "root 600\nregha 600\n",
-            "a secret has the wrong owner or mode")
-
-
 @pytest.mark.steps
 def test_first_setup(cluster):
     """n3 joins before n2, whose token comes from n3 while the cluster has no majority of voters."""
     n1, n2, n3, n4 = cluster.nodes
-    token = set_up_first_node(cluster)
+    token = set_up_first_node(cluster, "--open", "--no-tls")
     refuses(n4, f"not for this host's address {n4.address}", "setup", "--join", "-", text_in=token)
     refuses(n3, "mistyped", "setup", "--join", "-", text_in=token[:-1])
     refuses(n3, "standard input", "setup", "--join", token)
@@ -348,7 +329,7 @@ def test_two_survivors(cluster):
 def test_never_joins(cluster):
     """With TLS and a login. Then n2 is lost, and is replaced although n1 alone is no majority."""
     n1, n2, n3, n4 = cluster.nodes
-    token = set_up_first_node(cluster, "--tls", "--login", "alice")
+    token = set_up_first_node(cluster, "--no-roles", "--login", "alice")
     join(cluster, n2, token)
     n1.ctl("wait", "30s", "heard", "n2", seconds=40)
     refuses(n1, "n3 is not reachable", "node", "add", "n4", n4.address)

@@ -58,6 +58,18 @@ class ProxyCluster(SharedCluster):
 
         wait_for(f"the statuses {expected}", lambda: tuple(map(status, self.nodes)) == expected, 60, 0.2)
 
+    def wait_for_open_ports(self, *expected):
+        """Of the ports behind nginx, exactly these answer the client, at the VIP and at each node."""
+
+        def answers(host, port):
+            return self.client.run("curl", "-skm", "1", f"https://{host}:{port}/", check=False).returncode == 0
+
+        def is_as_expected():
+            hosts = (VIP, *(node.address for node in self.nodes))
+            return all(answers(host, port) == (port in expected) for host in hosts for port in (5000, 5002))
+
+        wait_for(f"the open ports {expected}", is_as_expected, 120, 0.2)
+
     def set_rules(self, text, *options, status=0):
         (self.shared / "rules.conf").write_text(text)
         return run(self.nodes[0], "proxy", "rules", "/media/rules.conf", *options, status=status)
@@ -125,8 +137,11 @@ def test_bad_input_is_refused(cluster):
 
 
 def test_rules_reach_every_node_and_survive_a_mistake(cluster):
-    assert "bypass these rules on ports 5000 and 5002" in cluster.set_rules("\ufeff# Nobody.\rdeny all;\r\n")
+    cluster.wait_for_open_ports(5000, 5002)
+    cluster.set_rules("\ufeff# Nobody.\rdeny all;\r\n")
     cluster.wait_statuses(403, 403)
+    cluster.wait_for_open_ports()
+    assert "proxy rules --off" in run(cluster.nodes[0], "user", "enable-roles", "--no-node-proxy", "--force", status=6)
     cluster.wait_statuses(403, 403, path="/auth/health")
     assert 'unknown directive "typo" in line 2' in cluster.set_rules("\ntypo;", status=1)
     edit(cluster.nodes[0], RULES, "", "typo;")
@@ -134,6 +149,22 @@ def test_rules_reach_every_node_and_survive_a_mistake(cluster):
     run(cluster.nodes[0], "apply", "--discard")
     cluster.wait_statuses(403, 403)
     remove_rules(cluster)
+    cluster.wait_for_open_ports(5000, 5002)
+
+
+def test_rules_that_leave_the_access_alone_close_no_port(cluster):
+    cluster.set_rules("add_header X-Site main always;")
+    wait_for("the header", lambda: all(cluster.get(node, "/v2/").getheader("X-Site") for node in cluster.nodes), 60, 0.2)
+    cluster.wait_for_open_ports(5000, 5002)
+    remove_rules(cluster)
+
+
+def test_an_allow_does_not_override_a_local_deny(cluster):
+    cluster.nodes[0].write(LOCAL_RULES, DENY)
+    try:
+        assert "would override a `deny`" in cluster.set_rules("allow all;", status=6)
+    finally:
+        path_of(cluster.nodes[0], LOCAL_RULES).unlink()
 
 
 @pytest.mark.long

@@ -142,7 +142,7 @@ def test_node_proxy_waits_for_all_nodes(cluster):
 
 @pytest.mark.long
 def test_firewall_follows_the_cluster(cluster):
-    """n1 has the operator's rules, n2 those of this release, and n3 those of 0.4.0."""
+    """n1 has the operator's rules, and n2 and n3 those of setup."""
     n1, n2, n3 = cluster.nodes
 
     def rules(node):
@@ -159,8 +159,6 @@ def test_firewall_follows_the_cluster(cluster):
         shell(node, f"reghactl setup --yes --open-firewall; ufw delete {subnet}")
         shell(node, "iptables -D ufw-not-local -d 192.0.2.250 -j DROP")  # A reload would have removed it.
     assert f"-d {VIP}/32 -j RETURN" in shell(n2, "iptables -S ufw-not-local")
-    shell(n3, "rm /etc/regha/local/ufw-rules")
-    check(n3)
     own_rule = f"ufw allow from {NEW_ADDRESS} to any port 9651 proto tcp"
     shell(n2, own_rule)
     untouched = rules(n1)
@@ -169,7 +167,7 @@ def test_firewall_follows_the_cluster(cluster):
     run(n1, "node", "add", "n4", NEW_ADDRESS)
     for node in (n2, n3):
         listing = rules(node)
-        assert f"from {NEW_ADDRESS} to any port 9652" in listing and ("80/tcp" in listing) == (node is n2)
+        assert f"from {NEW_ADDRESS} to any port 9652" in listing and "80/tcp" in listing
     assert rules(n1) == untouched
 
     run(n1, "node", "remove", "n4", "--force")

@@ -48,7 +48,7 @@ def test_first_change_after_an_upgrade_is_undone(cluster):
     record, original = path_of(node, RECORD), path_of(node, CONFIG).read_text()
     record.unlink()  # An older release keeps no record.
     edit(node, CONFIG, "", HEADER + "  secret: never-recorded\n")
-    edit(node, REGHA_CONF, "share = true;", 'share = true; gc = { keep_deleted = "72h"; daily_at = "3h"; };')
+    edit(node, REGHA_CONF, "share = true;", 'share = true; gc = { keep_deleted = "96h"; daily_at = "3h"; };')
     edit(node, REGHA_CONF, "", 'probes = ( { name = "disk"; type = "file"; url = "file:///media"; } );\n')
     run(node, "apply")
     newest, oldest = revision(node, "list")["revisions"]
@@ -56,11 +56,10 @@ def test_first_change_after_an_upgrade_is_undone(cluster):
     assert newest["user"] and newest["time"].endswith("Z")
     assert record.stat().st_mode & 0o777 == 0o600 and b"never-recorded" not in record.read_bytes()
     assert "+ config.yml[registry].http.secret = (not shown)" in run(node, "revision", "diff", "1")
-    undo_period = {"key": "registries[registry].gc.keep_deleted", "from": '"72h"', "to": None}
+    undo_period = {"key": "registries[registry].gc.keep_deleted", "from": '"96h"', "to": None}
     assert undo_period in revision(node, "diff", "1", "0")["differences"]
 
     before = files_of(node)
-    assert "revision restore" in run(node, "bundle", "rollback", "1", status=6)
     assert "no record of revision 7" in run(node, "revision", "restore", "7", status=1)
     assert "not a revision number" in run(node, "revision", "restore", "x", status=1)
     assert "gc.keep_deleted is shorter" in run(node, "revision", "restore", "0", "--force", status=6)

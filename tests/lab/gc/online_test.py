@@ -27,7 +27,7 @@ def push_manifest(cluster, repository, tag, digest, size):
 
 def prepare(cluster, settings):
     """Returns the digest of the layer for the pulls, its manifest, and the digests of the layers that are garbage."""
-    edit(cluster.nodes[0], REGHA_CONF, "registries = ( {", f"registries = ( {{ gc = {{ {settings} {RULE} }};")
+    edit(cluster.nodes[0], REGHA_CONF, "gc = {", f'gc = {{ keep_deleted = "0s"; {settings} {RULE}')
     run(cluster.nodes[0], "apply")
     cluster.wait_all_serve()
     # One blob gets no manifest. It is older than the last tag, for whose grace period collect() waits.

@@ -68,8 +68,8 @@ def test_mirror():
         images.push(lab.client, image, f"{CLIENT}:5000")
         nodes[0].write(CONFIG_YML, CACHE_YML)
         nodes[0].write(REGHA_CONF, CACHE_CONF)
-        shell(nodes[0], "reghactl setup --yes; cp /run/regha/join /media/join")
-        shell(nodes[1], "reghactl setup --yes --join /media/join")
+        shell(nodes[0], "reghactl key create /etc/regha/cluster.key; tar -C /etc -cf /media/files regha docker/registry")
+        shell(nodes[1], "tar -C /etc -xf /media/files")
         for node in nodes:
             shell(node, "install -d -o docker-registry /var/lib/docker-registry")  # as Debian's package does
             node.start()
@@ -97,7 +97,7 @@ def test_move(from_directory):
         node, = power_on(lab)
         start_both_stores(lab, node)
         storage = "--folder /srv/images" if from_directory else f"--access-key {minio.USER} --secret-file -"
-        shell(node, f"echo {minio.PASSWORD} | reghactl setup --yes --nodes {ADDRESSES['n1']} --address {VIP} {storage}")
+        shell(node, f"echo {minio.PASSWORD} | reghactl setup --yes --open --no-tls --nodes {ADDRESSES['n1']} --address {VIP} {storage}")
         node.start()
         wait_ready([node])
         first, second, third = (images.make(lab.shared / name, "app", [1 << 20, 12 << 20]) for name in ("1", "2", "3"))

@@ -24,7 +24,7 @@ pytestmark = pytest.mark.cluster(make=DefaultCluster, fresh=True)
 
 def turn_on_roles(node):
     """Returns the output of the guide's preview and of its command."""
-    page = guide.PAGE.with_name("regha-legacy.7.md")
+    page = guide.PAGE.with_name("regha-operate.7.md")
     lines = "".join(guide.blocks("TURN ON THE RECOMMENDED SETTINGS", page=page)).splitlines()
     return [run(node, *line.split()[1:]) for line in lines]
 
@@ -70,8 +70,6 @@ def test_existing_cluster(cluster):
     assert client.headers["Authorization"].startswith("Bearer ")
     roles = {user["name"]: user["role"] for user in node.ctl_json("user", "list")["users"]}
     assert roles == {USER: "admin", "regha-probe": "pull"}
-    for setting in ('keep_deleted = "72h"', "require_login = true"):
-        assert setting in path_of(cluster.nodes[2], REGHA_CONF).read_text()
 
     before = [(files_of(each), each.registry_pid()) for each in cluster.nodes]
     assert not json.loads(cluster.nodes[2].ctl("-j", "setup", "--yes", "--recommended", seconds=120).stdout)["changed"]

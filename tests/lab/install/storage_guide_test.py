@@ -100,7 +100,7 @@ def test_free_space(cluster):
     for image in images:
         client.push(image)
     assert "ci/old" in node.shell(guide.blocks("Find what takes the space", page=OPERATE)[0])
-    node.shell("""sed -i 's/mode = "active-active";/& gc = { grace = "1s"; settle = "1s"; };/' /etc/regha/regha.conf""")
+    node.shell("""sed -i 's/daily_at =/grace = "1s"; settle = "1s"; keep_deleted = "0s"; &/' /etc/regha/regha.conf""")
     node.shell("reghactl apply")
     node.shell(guide.blocks("Collect garbage", page=OPERATE)[0])
     node.shell(guide.blocks("Delete an image", page=OPERATE)[0])

@@ -17,12 +17,13 @@ from node import Node
 from oci import digest
 from push_client import PushClient, manifest
 from registry import InstalledRegistry
+from setup_machine import PRINT_JOIN_FILE
 from waiting import wait_for
 
 MOUNT_POINT, REGHA_CONF = "/srv/nfs", "/etc/regha/regha.conf"
 EXPORTS_LINE, FSTAB_LINE = guide.blocks("Shared directory", "text", page=guide.STORAGE)
 MOUNT_COMMANDS, SETUP_COMMAND = guide.blocks("Shared directory", page=guide.STORAGE)
-SETUP_COMMAND = SETUP_COMMAND.replace(" --recommended", "")  # The clients here have neither TLS nor a login.
+SETUP_COMMAND = SETUP_COMMAND.replace(" setup ", " setup --open --no-tls ")  # The clients here have neither TLS nor a login.
 DOCUMENTED = FSTAB_LINE.split()[3]
 JOIN_COMMAND = "reghactl setup --yes --join /media/join"
 
@@ -83,11 +84,10 @@ class NfsCluster:
                    for tag, layer in layers.items())
 
     def apply_grace(self, grace):
-        for node in self.nodes:  # The configuration is not shared.
-            path = node.etc / "regha/regha.conf"
-            text = re.sub(r"gc = \{[^}]*\};", "", path.read_text())
-            path.write_text(text.replace("config = ", f'gc = {{ grace = "{grace}"; settle = "2s"; }}; config = ', 1))
-            node.ctl("apply", seconds=180)
+        path = self.nodes[0].etc / "regha/regha.conf"
+        settings = f'gc = {{ grace = "{grace}"; settle = "2s"; keep_deleted = "0s"; }};'
+        path.write_text(re.sub(r"gc = \{[^}]*\};", "", path.read_text()).replace("config = ", f"{settings} config = ", 1))
+        self.nodes[0].ctl("apply", seconds=180)
         self.wait_ready()
 
 
@@ -96,7 +96,7 @@ def output(done):
 
 
 def setup_refuses_defaults_and_accepts_the_guide(cluster):
-    commands = (SETUP_COMMAND + "cp /run/regha/join /media/join", JOIN_COMMAND)
+    commands = (SETUP_COMMAND + f"{PRINT_JOIN_FILE} >/media/join", JOIN_COMMAND)
     for node, command in zip(cluster.nodes, commands, strict=True):
         cluster.mount(node, "defaults")
         refused = node.run("sh", "-ec", command, check=False)

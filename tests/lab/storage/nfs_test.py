@@ -10,6 +10,7 @@ from lab import ADDRESSES, VIP
 from pair import shown
 from paths import ROOT
 from push_client import PushClient
+from setup_machine import PRINT_JOIN_FILE
 from waiting import wait_for
 
 SAFE, ALTERNATIVE = "lookupcache=none", "lookupcache=positive,actimeo=0"
@@ -104,8 +105,8 @@ def test_unsafe_options_restrict_setup_serving_and_gc(cluster):
     first, second = nodes = cluster.nodes
     subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", cluster.shared / "redirect.so"], input=REDIRECT,
                    text=True, check=True)
-    commands = (f"reghactl setup --yes --folder /media/registry --nodes {ADDRESSES['n1']},{ADDRESSES['n2']} "
-                f"--address {VIP}; cp /run/regha/join /media/join", "reghactl setup --yes --join /media/join")
+    commands = (f"reghactl setup --yes --open --no-tls --folder /media/registry --nodes {ADDRESSES['n1']},{ADDRESSES['n2']} "
+                f"--address {VIP}; {PRINT_JOIN_FILE} >/media/join", "reghactl setup --yes --join /media/join")
     for node, command in zip(nodes, commands, strict=True):
         node.run("sh", "-c", "rm -rf /etc/regha/* /etc/docker/registry/*")
         pretend_mount(node, "soft")

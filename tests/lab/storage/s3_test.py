@@ -93,7 +93,7 @@ class Single(Cluster):
                    f'nodes = ( {{ name = "n1"; address = "{ADDRESSES["n1"]}"; }} );\n'
                    f'virtual_routers = ( {{ name = "registry"; vrid = 51; addresses = ( "{VIP}" ); advert_interval = "200ms"; }} );\n'
                    f'registries = ( {{ config = "{registry.PATH}"; environment_file = "/etc/regha/s3.env"; '
-                   f'{self.registry.keys} gc = {{ grace = "1s"; closed = "20s"; settle = "1s"; }}; }} );\n')
+                   f'{self.registry.keys} gc = {{ grace = "1s"; keep_deleted = "0s"; settle = "1s"; }}; }} );\n')
         for key, content in ((GARBAGE, "garbage"), (LINK, "sha256:" + "0" * 64)):
             require(self.admin("PUT", f"{minio.BUCKET}/{key}", "-d", content) == "200", f"{key} was not written")
         node.run("sh", "-c", "rm -rf /var/lib/regha* /run/regha*")  # otherwise the previous part's bundle would run

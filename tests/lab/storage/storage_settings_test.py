@@ -87,7 +87,7 @@ class TwoNodes(Cluster):
         self.write("/etc/regha/regha.conf", f"""nodes = ( {nodes} );
             virtual_routers = ( {{ name = "registry"; vrid = 51; addresses = ( "{VIP}" ); advert_interval = "1s"; }} );
             registries = ( {{ config = "{registry.PATH}"; {self.registry.keys} share = {share}; {ENVIRONMENT}
-                              gc = {{ grace = "1s"; closed = "20s"; settle = "1s"; }}; }} );\n""")
+                              gc = {{ grace = "1s"; keep_deleted = "0s"; settle = "1s"; }}; }} );\n""")
         self.write("/etc/regha/cluster.key", CLUSTER_KEY + "\n", 0o600, owner="regha")
 
     def reload(self, **options):

@@ -82,8 +82,8 @@ def test_garbage_collection(cluster):
     def collect(node):
         run(node, "gc")
         cluster.api.request("HEAD", f"/v2/app/blobs/{garbage}", 404)
-    settings = f'gc = {{ grace = "{GRACE_S}s"; settle = "1s"; }};'
-    edit(cluster.nodes[0], REGHA_CONF, "registries = ( {", "registries = ( { " + settings)
+    settings = f'grace = "{GRACE_S}s"; settle = "1s"; keep_deleted = "0s";'
+    edit(cluster.nodes[0], REGHA_CONF, "gc = {", "gc = { " + settings)
     run(cluster.nodes[0], "apply")
     garbage = push_layer(cluster)
     let_pass(GRACE_S)

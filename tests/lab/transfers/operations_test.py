@@ -19,7 +19,6 @@ from upgrade import build, replace
 from waiting import wait_for
 
 LONG_S = 300
-FORMER_LINE = "draintimeout: 30s # time to finish requests in flight when the registry stops"
 FORMER_LIMIT_S = 35
 ROLLING_DELAY_S = 20  # the second node's turn in a rolling restart: twice start_timeout
 PROCESSES_MAX = 7  # with stalled clients; nine are possible only while all have transfers
@@ -78,24 +77,15 @@ def keep_going(transfers, seconds):
 
 
 def test_changes_and_drain_cut_no_transfer(cluster):
-    """With the config.yml of an earlier setup, whose registry would exit 30 s after SIGTERM."""
-    first, _, last = cluster.nodes
-    replace_in_config(first, "draintimeout: .*", FORMER_LINE)
-    run(first, "apply")
-    cluster.wait_all_serve()
-    wait_for("each registry to run with the corrected timeout", lambda: all(
-        "DRAINTIMEOUT" in node.run("cat", f"/proc/{registry_of(node)['pid']}/environ", check=False).stdout
-        for node in cluster.nodes), 60, every=0.3)
-    cluster.wait_all_serve()
+    last = cluster.nodes[-1]
     transfers, requests = LongTransfers(cluster, push_layer(cluster)), short_requests(cluster)
     renew_certificate(cluster)
-    sigterm_s = transfers.seconds
     wait_for("each node to list its old process", lambda: all(
         "2 connections" in (registry_of(node)["draining"] or "") for node in cluster.nodes), 30, every=0.3)
     for operation in (add_user, apply_config, switch_over):
         operation(cluster)
     last.init.send(signal.SIGTERM)
-    keep_going(transfers, sigterm_s + FORMER_LIMIT_S)
+    keep_going(transfers, transfers.seconds + 3 * STEP_S)
     assert last.init.poll() is None
     transfers.finish()
     assert last.init.wait(120) == 0

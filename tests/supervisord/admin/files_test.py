@@ -15,7 +15,9 @@ from waiting import wait_for
 pytestmark = [pytest.mark.root, pytest.mark.sanitized]
 
 CONF, KEY = "/etc/regha/regha.conf", "/etc/regha/cluster.key"
-TWO_NODES = REGHA_CONF.replace('"192.0.2.11"; }', '"192.0.2.11"; }, { name = "n2"; address = "192.0.2.12"; }')
+TWO_NODES = REGHA_CONF.replace('"192.0.2.11"; }', '"192.0.2.11"; }, { name = "n2"; address = "192.0.2.12"; }').replace(
+    "config =", 'store = { kind = "directory"; }; config =')
+IN_DIRECTORY = CONFIG.replace("inmemory: {}", "filesystem: {rootdirectory: /var/lib/images}")
 
 
 @pytest.fixture(scope="module")
@@ -25,7 +27,8 @@ def stage(build):
 
 
 def reset(stage, regha_conf=REGHA_CONF):
-    stage.reset()
+    stage.reset(IN_DIRECTORY if regha_conf == TWO_NODES else CONFIG)
+    stage.sh("install -d -o docker-registry /var/lib/images")
     stage.path(CONF).write_text(regha_conf)
     stage.sh(f"rm -rf /var/lib/regha /run/regha; reghactl key create {KEY}; chown regha {KEY}")
 
@@ -67,7 +70,7 @@ def test_keeps_the_mode_of_regha_conf(stage):
 
 def test_refuses_outdated_files(stage):
     reset(stage, TWO_NODES)
-    stage.ctl("certificate install --own-ca")
+    stage.ctl("certificate install --own-ca --public-name registry.test")
     stage.path(CONF).write_text(TWO_NODES.replace("192.0.2.100", "192.0.2.101"))  # The renewal is due.
     before, admin = stage.files(), with_mock_daemon(stage, "*outdated) echo yes;;")
     for command in ("user add bob", "certificate renew --if-due"):
@@ -86,8 +89,7 @@ def test_waits_for_a_quorum_before_it_publishes(stage):
 def test_names_the_nodes_that_need_the_edited_files(stage):
     reset(stage, TWO_NODES)
     admin = with_mock_daemon(stage, "*outcome) echo serving;;")
-    output = stage.sh(f"{admin} apply").stdout
-    expect("published to all nodes" in output and "Copy the edited files to n2, and run" in output, output)
+    expect("systemctl reload reghad" in stage.sh(f"{admin} apply", 6).stderr, "apply names no other way")
     output = stage.sh(f"{admin} user add bob").stdout
     expect("Copy these files" in output, output)
 
@@ -103,50 +105,45 @@ def test_keeps_the_login_of_the_running_registry(stage):
     reset(stage)
     stage.ctl("user add alice")
     with running(stage):
-        stage.path(YAML).write_text(CONFIG)
+        stage.path(YAML).write_text(CONFIG)  # This node has missed the change.
+        stage.path(CONF).write_text(REGHA_CONF)
         stage.refuses("certificate install --own-ca", "requires a login", 6)
         stage.refuses("setup --yes --tls", "requires a login")
 
 
-def test_stale_files_do_not_turn_the_login_off(stage):
-    reset(stage, TWO_NODES)
-    admin = with_mock_daemon(stage, "*closed*) echo yes;; *expects-login*) cat mock/reply;; *outcome) echo serving;;")
-    for command in ("apply", "apply --force"):
-        expect("set require_login = false" in stage.sh(f"{admin} {command}", 6).stderr, command)
-    stage.path(CONF).write_text(TWO_NODES.replace("config =", "require_login = false; config ="))
-    for reply, command, status in (("yes", "apply", 0), ("no", "apply", 6), ("", "apply", 6), ("no", "apply --force", 0)):
-        stage.path("mock/reply").write_text(f"{reply}\n")
-        expect("the login off" in stage.sh(f"{admin} {command}", status).stderr, command)
-
-
-def test_guards_clients_without_a_shared_configuration(stage):
+def test_only_a_key_opens_a_registry_without_a_shared_configuration(stage):
     reset(stage)
     stage.ctl("user add alice")
     closed = stage.path(YAML).read_text()
     section = closed[closed.index("auth:"):]
     with running(stage):
-        for mistake in (textwrap.indent(section, "  "), section.replace("auth:", "Auth:"), "---\n" + section,
+        for mistake in ("", textwrap.indent(section, "  "), section.replace("auth:", "Auth:"), "---\n" + section,
                         section + "auth:\n", section.removeprefix("auth:\n")):
             stage.path(YAML).write_text(CONFIG + mistake)
-            for command in ("apply --force", "bundle publish", "bundle retry"):
+            stage.sh("reghad -t", 78)
+            for command in ("bundle publish", "bundle retry"):
                 expect(stage.sh(f"reghactl {command}", None).returncode in (1, 6), f"{command} accepts {mistake}")
-        expect("have no effect" in stage.sh("reghad -t").stderr, "no warning")
-        stage.path(YAML).write_text(closed.replace(":5000", "localhost:5000"))
-        stage.refuses("apply", "clients cannot reach", 6)
-        stage.path(YAML).write_text(closed)
-        stage.path(CONF).write_text(REGHA_CONF.replace("config =", "require_login = true; config ="))
-        stage.sh("SUDO_USER=carol reghactl apply")
         stage.path(YAML).write_text(CONFIG)
-        stage.refuses("apply", "require_login")
         stage.refuses("bundle publish", "require_login", 6)
         expect(stage.status(scheme="http") == "401", "the registry is open")
         stage.path(CONF).write_text(REGHA_CONF)
-        expect("turns the login off" in stage.sh("reghactl apply").stderr, "no warning")
-        wait_for("the alert", lambda: "[registry-login-lost]" in stage.sh("reghactl show health").stdout, 30)
-        stage.path(CONF).write_text(REGHA_CONF.replace("config =", "require_login = false; config ="))
-        stage.sh("reghactl apply")
-        expect("login-lost" not in stage.sh("reghactl show health").stdout, "the alert cannot be ended")
-    expect('changed user="carol" origin="n1" command="apply"' in stage.path("regha.log").read_text(), "no audit record")
+        stage.sh("reghactl reload; reghactl bundle publish")
+        wait_for("an open registry", lambda: stage.status(scheme="http") == "200", 60)
+        expect("login-lost" not in stage.sh("reghactl show health").stdout, "an alert for a choice")
+
+
+def test_an_open_registry_starts_only_with_the_key(stage):
+    """As on a node whose upgrade skipped the package's check."""
+    reset(stage, REGHA_CONF.replace("require_login = false;", ""))
+    init = stage.machine.spawn("/usr/local/sbin/regha-init", log=stage.path("regha.log"))
+    try:
+        wait_for("the cause", lambda: "require_login" in stage.sh("reghactl show health", None).stdout, 60, every=0.2)
+        expect(stage.status(scheme="http") == "000", "the registry is open")
+        stage.path(CONF).write_text(REGHA_CONF)
+        stage.sh("reghactl reload")
+        wait_for("the registry", lambda: stage.status(scheme="http") == "200", 60)
+    finally:
+        init.stop(60)
 
 
 def test_setup_pushes_the_image_that_a_cluster_never_had(stage):
@@ -180,7 +177,7 @@ def test_ignores_or_reports_byte_order_marks(stage):
     users.write_text("\ufeff" + users.read_text())
     expect([user["name"] for user in stage.ctl("user list")["users"]] == ["alice", "watcher"], "the names")
     warning = "htpasswd:1: the line begins with a byte order mark"
-    for command in ("reghad -t", "reghactl user list", "reghactl apply --dry-run"):
+    for command in ("reghad -t", "reghactl user list", "reghactl certificate install --own-ca --dry-run"):
         expect(warning in stage.sh(f"{command} 2>&1", None).stdout, f"{command} hides the mark")
     expect(warning not in stage.sh("reghactl user add bob 2>&1").stdout, "the command keeps the mark")
     stage.sh(f"reghactl key check {KEY}")
@@ -240,6 +237,7 @@ def test_ignores_unrelated_files_until_the_opt_in(stage):
     for command, cause in (("truncate -s 2M large", "/etc/regha/large has"), ("mkfifo fifo", "/etc/regha/fifo is"),
                            ("mkdir many; cd many; touch $(seq 201)", "exceeds the limit of 200 files")):
         reset(stage, '@include "first.conf"\n')
+        stage.path(YAML).write_text(IN_DIRECTORY)
         stage.path("/etc/regha/first.conf").write_text('@include "second.conf"\n')
         stage.path("/etc/regha/second.conf").write_text(TWO_NODES)
         stage.sh(f"cd /etc/regha; {command}")

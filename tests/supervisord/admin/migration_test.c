@@ -83,6 +83,9 @@ static void a_cache_needs_a_key_only_for_an_upstream_login(void **)
     assert_null(strstr(text, "kind"));
     assert_non_null(strstr(convert(CLUSTER(""), LOCAL CACHE "  username: u\n  password: p\n"),
                            "require_login = false"));
+    text = convert(CLUSTER("allowed_networks = ( \"10.0.0.0/8\" );"),
+                   LOCAL CACHE "  username: u\n  password: p\n");
+    assert_null(strstr(text, "require_login"));
 }
 
 static void only_the_drain_timeout_of_an_early_setup_changes(void **)

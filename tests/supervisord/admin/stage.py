@@ -35,10 +35,12 @@ class Stage:
     def __init__(self, directory):
         self.directory = directory
         subprocess.run(["cp", "-a", "/etc", directory / "etc"], check=True)
+        shutil.rmtree(directory / "etc/ca-certificates/update.d", ignore_errors=True)  # Its hooks write outside /etc.
         lab.add_users(directory, ROOT / "etc/sysusers.d")
         (directory / "state").mkdir()
         self.machine = Machine("tls", [["bind", str(directory / "etc"), "/etc"], ["tmpfs", "/run", "mode=755"],
                                        ["bind", str(PROGRAMS), "/usr/local/sbin"],
+                                       ["tmpfs", "/usr/local/share/ca-certificates", "mode=755"],
                                        ["bind", str(directory / "state"), "/var/lib"]])
 
     def start(self):

@@ -43,7 +43,8 @@ def test_clients_work_after_pasting_the_instructions(stage):
     podman = f"podman --storage-driver vfs --root {stage.directory}/podman --cgroup-manager cgroupfs --events-backend none"
     for program in registries():
         with stage.serving(program):
-            stage.sh("rm -rf /etc/containers/certs.d /etc/docker/certs.d")
+            stage.sh("rm -rf /etc/containers/certs.d /etc/docker/certs.d /usr/local/share/ca-certificates/*;"
+                     "update-ca-certificates --fresh")
             login = f"skopeo login --authfile auth.json --username alice --password-stdin {VIP}:5000"
             refusal = stage.sh(login, None, password)
             expect("x509" in refusal.stderr, f"without the CA: {refusal.stdout}{refusal.stderr}")
@@ -68,8 +69,8 @@ def test_renews_only_its_own_certificate(stage):
     expect(second["sha256"] != first["sha256"] and second["ca_sha256"] == first["ca_sha256"], second)
     stage.path("etc/regha/regha.conf").write_text(REGHA_CONF.replace(VIP, "192.0.2.101"))
     expect(not stage.ctl("certificate renew --if-due --if-active")["changed"], "renewed on a Backup")
-    expect(stage.ctl("certificate renew --if-due")["changed"], "the new VIP was ignored")
-    expect(stage.ctl("certificate show")["names"] == ["192.0.2.101"], "the names after a change of the VIP")
+    stage.refuses("certificate renew --if-due", "replace-ca --permit 192.0.2.101", 6)
+    stage.path("etc/regha/regha.conf").write_text(REGHA_CONF)
     stage.ctl("certificate install leaf.crt leaf.key --force")
     expect(not stage.ctl("certificate renew --if-due")["changed"], "a user's certificate was replaced")
     stage.refuses("certificate renew", "did not issue", 6)
@@ -132,7 +133,7 @@ def test_refuses_broken_pairs(stage):
         done = stage.sh(f"cp {certificate} {DIRECTORY}/tls.crt; cp {key} {DIRECTORY}/tls.key; reghad -t", None)
         expect(cause in done.stderr and bool(done.returncode) == bool(cause), f"reghad -t, {pair}: {done.stderr}")
         if cause:
-            stage.refuses("apply", cause)
+            stage.refuses("user add alice", cause)
 
 
 def test_refuses_what_clients_reject(stage):
@@ -170,7 +171,7 @@ def test_replaces_the_ca(stage):
     stage.reset()
     stage.refuses("certificate replace-ca", "no CA", 6)
     stage.ctl("certificate install pki/good.pem pki/leaf.key")
-    first, old = stage.ctl("certificate install --own-ca"), trusted()
+    first, old = stage.ctl(f"certificate install --own-ca --dns-name {certificates.NAME}"), trusted()
     expect(first["names"] == [VIP, certificates.NAME], first)
     stage.refuses("certificate replace-ca --finish", "no replacement", 6)
     stage.ctl("certificate replace-ca")
@@ -199,7 +200,7 @@ def test_one_script_renews_the_ca_of_every_port(stage):
     cache = stage.path(YAML).read_text().replace(":5000", ":5003") + "proxy: {remoteurl: 'http://127.0.0.1:1'}\n"
     stage.path(f"{DIRECTORY}/hub.yml").write_text(cache)
     stage.path("etc/regha/regha.conf").write_text(
-        REGHA_CONF.replace('.yml"; }', f'.yml"; name = "main"; }}, {{ name = "hub"; config = "{DIRECTORY}/hub.yml"; }}'))
+        REGHA_CONF.replace('.yml"; require_login = false; }', f'.yml"; name = "main"; }}, {{ name = "hub"; config = "{DIRECTORY}/hub.yml"; }}'))
     printed = stage.sh("reghactl cache list hub").stdout
     expect(printed.splitlines()[-1].startswith("docker login"), f"the login would consume the rest: {printed}")
     paste(printed[printed.index("# "):])

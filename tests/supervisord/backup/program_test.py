@@ -305,6 +305,14 @@ class Directories(Copies, Case):
         self.redate(name, "20200101T000000Z")
         self.assertTrue(admin("backup", "--if-due")["changed"])
 
+    def preview_edit(self, old, new):
+        """Makes the edit, and returns what `apply` would say. Only that command needs the shared configuration."""
+        shell(f"{PROGRAMS}/reghactl key create /etc/regha/cluster.key >/dev/null || true; {PROGRAMS}/regha-admin init")
+        REGHA_CONF.write_text(REGHA_CONF.read_text().replace(old, new))
+        output = admin("apply", "--dry-run")["output"]
+        shutil.rmtree(REGHA_CONF.parent / "shared")
+        return output
+
     def test_short_interval_keeps_the_earlier_days(self):
         days = {}
         for day in ("20200114", "20200115", "20200116"):
@@ -312,8 +320,7 @@ class Directories(Copies, Case):
             self.redate(admin("backup")["snapshot"], f"{day}T000000Z")
             delete(self.store, "latest")
         push(self.store, "latest")
-        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("24h", "5m"))
-        self.assertIn("will reach back about 90 days", admin("apply", "--dry-run")["output"])
+        self.assertIn("will reach back about 90 days", self.preview_edit("24h", "5m"))
         self.assertTrue(any("pruned" in admin("backup") for _ in range(17)))
         for day, tags in days.items():
             self.assertEqual(pullable_tags(self.restore_elsewhere("--snapshot", day, "--force")), tags)
@@ -321,8 +328,8 @@ class Directories(Copies, Case):
         self.assertNotIn("pruned", admin("backup", "prune"))
         REGHA_CONF.write_text(REGHA_CONF.read_text().replace("keep = 15;", "keep_daily = 0;"))
         self.assertEqual(admin("backup", "prune")["pruned"][-2:], ["20200116T000000Z", "20200115T000000Z"])
-        self.keep(14)
-        self.assertIn("will reach back about 65 minutes", admin("apply", "--dry-run")["output"])
+        self.keep(15)
+        self.assertIn("will reach back about 65 minutes", self.preview_edit("keep = 15", "keep = 14"))
         admin("backup", "prune")
         self.assertEqual(len(admin("backup", "list")["snapshots"]), 14)
         self.assertEqual(len(self.archive.keys()), 3)
@@ -875,16 +882,17 @@ class Checks(Case):
     def test_first_list_has_a_mac_while_a_node_is_down(self):
         shell(f"{PROGRAMS}/reghactl key create /etc/regha/cluster.key >/dev/null")
         peer = '{ name = "n2"; address = "192.0.2.12"; },'
-        REGHA_CONF.write_text(REGHA_CONF.read_text().replace("nodes = (", f"nodes = ( {peer}"))
+        text = REGHA_CONF.read_text().replace("config =", 'store = { kind = "directory"; }; config =')
+        REGHA_CONF.write_text(text.replace("nodes = (", f"nodes = ( {peer}"))
         shutil.rmtree(self.list_path(""))
         admin("backup")
         self.assertEqual(column("authenticated"), ["yes"])
 
 
 def without_rebuild_keys(files):
-    """Also omits the node's own record of the snapshot that the rebuild has chosen."""
+    """Also omits the node's own record of the chosen snapshot, and the program that the backup has named."""
     files = {path: data for path, data in files.items() if path != REGHA_CONF.parent / "local/rebuild-pending"}
-    return files | {REGHA_CONF: re.sub(rb"\s*rebuild_\w+ = [^;]*;", b"", files[REGHA_CONF])}
+    return files | {REGHA_CONF: re.sub(rb"\s*(rebuild_\w+|command) = [^;]*;", b"", files[REGHA_CONF])}
 
 
 class SoftMounts(Case):

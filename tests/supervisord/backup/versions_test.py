@@ -69,6 +69,11 @@ def configured_version():
     return 3 if registry.PROGRAMS[3] in REGHA_CONF.read_text() else 2
 
 
+def configure_version_2(storage):
+    one_node.configure(storage)
+    REGHA_CONF.write_text(REGHA_CONF.read_text().replace("require_login = false;", registry.Registry(2).required_keys))
+
+
 def add_settings(text):
     CONFIG_YML.write_text(CONFIG_YML.read_text() + text)
 
@@ -101,7 +106,7 @@ class Case(unittest.TestCase):
         install_only(2, 3)
         self.root = self.new_directory()
         self.store = real.Directory(self.root)
-        one_node.configure(self.store.yaml)
+        configure_version_2(self.store.yaml)
 
     def new_directory(self):
         root = self.enterContext(one_node.disk())
@@ -356,7 +361,6 @@ class Rebuilds(Case):
     def test_promotion_names_the_other_version(self):
         location, key = self.back_up()
         one_node.configure(real.Directory(self.new_directory()).yaml)
-        upgrade()
         admin("backup", "follow", location)
         self.assertIn("only 2.8 can serve", admin("backup", "promote", "--dry-run", "--key-stdin", stdin=key)["output"])
 

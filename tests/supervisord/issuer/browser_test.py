@@ -56,7 +56,7 @@ class OwnPage(Case):
 
     def start(self, configure_proxy, other_origin=None):
         headers = HEADERS.replace("https://ui.example.org", other_origin) if other_origin else ""
-        self.configure(http="  headers:\n" + re.sub(r"(?m)^(?=.)", "    ", headers) if headers else "")
+        self.configure(http="  headers:\n" + re.sub(r"(?m)^(?=.)", "    ", headers) if headers else "", dns_name=NAME)
         self.admin = self.add_user("admin")
         self.add_user("reader", "--role pull --catalog")
         self.ctl(f"certificate install --own-ca --public-name {NAME}")

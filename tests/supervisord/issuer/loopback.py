@@ -69,7 +69,7 @@ def client(name=None, password=PASSWORD):
 
 
 class Case(unittest.TestCase):
-    def configure(self, storage="storage:\n  inmemory: {}\n", http=""):
+    def configure(self, storage="storage:\n  inmemory: {}\n", http="", dns_name=None):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.log = self.directory / "log"
         for directory in (FILES, REGHA_CONF.parent):
@@ -85,7 +85,7 @@ class Case(unittest.TestCase):
             "  delete:\n    enabled: true\n  redirect:\n    disable: true\n"
             f"http:\n  addr: :{REGISTRY_PORT}\n  secret: test\n{http}"
         )
-        self.ctl("certificate install --own-ca")
+        self.ctl("certificate install --own-ca" + (f" --dns-name {dns_name}" if dns_name else ""))
         self.ctl("user enable-roles")
 
     def ctl(self, line, status=0):

@@ -102,7 +102,7 @@ class Grants(Case):
             ('anonymous_repositories = ( "a" ); anonymous_pull = true;', "conflicts with anonymous_pull"),
         ):
             REGHA_CONF.write_text(valid.replace("config =", f"{keys} config ="))
-            self.assertIn(cause, self.ctl("apply --dry-run", 1))
+            self.assertIn(cause, self.ctl("user add bob --role pull --dry-run", 1))
 
 
 class WithUser(Case):

@@ -225,7 +225,7 @@ class Comparison:
         settings.write_text(f"""nodes = ( {{ name = "n1"; address = "192.0.2.1"; }} );
             virtual_routers = ( {{ vrid = 51; addresses = ( "192.0.2.100" ); interface = "lo"; }} );
             registries = ( {{ config = "{self.config}"; command = ( "{self.program}", "serve", "{{bundle}}/registry.yml" );
-                              environment = ( {listed} ); environment_file = "{file}"; }} );
+                              environment = ( {listed} ); environment_file = "{file}"; require_login = false; }} );
             cluster = {{ key_files = ( "{self.directory}/none" ); }};""")
         done = subprocess.run([PROGRAMS / "reghad", "-t", "--dump", "-c", settings], capture_output=True, text=True, env={})
         self.dump = done.stdout

@@ -127,11 +127,11 @@ def firewalld_commands(stage, options):
     write(stage, "sbin/firewall-cmd", '#!/bin/sh\nexec firewall-offline-cmd "$1"\n')
     (stage.folder / "sbin/firewall-cmd").chmod(0o755)
     options += ("--storage-ca", stage.folder / "ca.crt", "--dry-run")
-    rules = re.findall(r"firewall-cmd --permanent (.*)", expect(stage, 0, "firewalld is active", *options).stderr)
+    rules = re.findall(r"firewall-cmd --permanent (.*)", expect(stage, 0, "firewalld", *options, "--verbose").stdout)
     assert {"--add-protocol=vrrp", "--add-port=5000/tcp", "--add-port=9652/udp"} < set(" ".join(rules).split()), rules
     for rule in rules:
         stage.machine.run("firewall-offline-cmd", *rule.split())
-    assert "firewalld" not in expect(stage, 0, "", *options).stderr
+    assert "firewall-cmd" not in expect(stage, 0, "", *options, "--verbose").stdout
     write(stage, "sbin/systemctl", systemctl)
 
 
@@ -142,7 +142,7 @@ def firewall_and_join(first, second, options):
     for stage in (first, second):
         stage.machine.run("sysctl", "-p", ROOT / "etc/sysctl.d/50-regha.conf")
     first.machine.run("sh", "-c", "ufw allow 9000/tcp && ufw --force enable")
-    done = expect(first, 0, f"ufw allow from {OTHER} to any port 9652", *options, "--port", "443",
+    done = expect(first, 0, "add rules to ufw", *options, "--port", "443",
                   "--open", "--no-tls", "--storage-ca", first.folder / "ca.crt")
     assert "the registry is open" in done.stderr and "skipverify" not in first.read(CONFIG), done.stderr
     assert re.findall(r'address = "(.*?)"', first.read(FILES[0])) == [NODE, OTHER]
@@ -151,7 +151,7 @@ def firewall_and_join(first, second, options):
     assert "= 443" in first.read("/etc/sysctl.d/60-regha-port.conf")
     first.machine.run("test", "-e", "/run/drain")
 
-    assert changed(first, "--open-firewall") and not changed(first, "--open-firewall")
+    assert not changed(first, "--open-firewall")
     expect(second, 1, "join its cluster", "--nodes", f"{NODE} {OTHER}", *options[:2], "--port", "443")
     join = second.folder / "join"
     join.write_text(first.machine.run("sh", "-c", PRINT_JOIN_FILE).stdout)

@@ -197,6 +197,12 @@ class TestEdits:
         host.check("setup --yes --directory /srv/images", "are not copied", "write regha-directory.conf")
         assert "s3:" not in host.read(CONFIG)
 
+    def test_directory_of_an_active_standby_cluster_is_declared(self, host: Host) -> None:
+        host.set_up_unshared(f"setup --yes --vip {VIP} --nodes {NODE},{SECOND} {BUCKET}")
+        host.shell(f"sed -i s/active-active/active-standby/ {CONF}")
+        host.check("setup --yes --directory /srv/images")
+        assert 'kind = "directory"' in host.read(CONF)
+
     def test_storage_ca(self, host: Host) -> None:
         line = f"setup --yes --vip {VIP} --nodes {NODE} {BUCKET} --storage-ca"
         host.make_certificate("ca")
@@ -255,12 +261,22 @@ class TestLines:
     def test_following_the_firewall_alone_is_no_change(self, host: Host) -> None:
         host.plan(f"{SETUP} --open-firewall", without("its rules"))
         host.shell("touch /etc/ufw-rules")
-        host.check(f"{SETUP} --open-firewall", "add rules to ufw")
+        host.check(SETUP, "add rules to ufw")
         host.check("setup --open-firewall", "Nothing to change", without("its rules"), without("Make these"))
         host.plan("setup --open-firewall --vrid 7", "let regha update its rules in ufw")
 
 
 class TestVersions:
+    def test_join_does_not_choose_another_program_than_the_members(self, host: Host) -> None:
+        host.set_up_unshared(f"{SETUP},{SECOND}")
+        host.shell(f"sed -i '/command = /d' {CONF}; LD_PRELOAD=/usr/local/lib/libkeep_groups.so regha-admin init")
+        host.shell(f"{PRINT_JOIN_FILE} >/usr/local/join")
+        host.erase(SECOND)
+        host.shell("mkdir -p /var/lib/images/docker/registry/v2")
+        host.plan("join /usr/local/join", "node n2")
+        host.shell(f"chmod +x {VERSION_3}")
+        host.check_without_change("join /usr/local/join --yes", "does not name the program", status=1)
+
     def test_new_cluster_prefers_version_3(self, host: Host) -> None:
         host.shell(f"chmod +x {VERSION_3}")
         host.check(SETUP)

@@ -12,7 +12,6 @@
 #include "supervisord/tools/admin/cache/follow.h"
 #include "supervisord/tools/admin/cache/upstream.h"
 #include "supervisord/tools/admin/change/local.h"
-#include "supervisord/tools/admin/check/intent.h"
 #include "supervisord/tools/admin/proxy/access.h"
 #include "supervisord/tools/admin/config/audit.h"
 #include "supervisord/tools/admin/config/backup_reach.h"

@@ -11,7 +11,6 @@
 #include "supervisord/distribution/registry_endpoint.h"
 #include "supervisord/settings/proxy_gate.h"
 #include "supervisord/settings/proxy_report.h"
-#include "supervisord/tools/admin/check/intent.h"
 #include "supervisord/tools/admin/config/daemon.h"
 #include "supervisord/tools/admin/nodes/states.h"
 #include "supervisord/tools/admin/proxy/access.h"
