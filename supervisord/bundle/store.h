@@ -23,7 +23,8 @@ struct bundle_store_state {
      * are not saved.
      */
     struct bundle_consensus_node_report own_report;
-    uint8_t history_count; /* Newest first. Their files stay, because the fallback copy names one. */
+    uint8_t
+        history_count; /* Newest first. Their files stay, because the fallback copy names one. */
     struct world_bundle_history_entry history[WORLD_BUNDLE_HISTORY_MAX];
 };
 

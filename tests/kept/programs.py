@@ -79,8 +79,7 @@ def read(path):
 
 def configuration(folder, text, here):
     """Status and values of a regha.conf that speaks of @HERE@: a new folder with what it names."""
-    (here / "registry.yml").write_text("version: 0.1\nstorage: {inmemory: {}}\nhttp: {addr: ':5000', secret: shared}\n")
-    for name, port in (("replicated", 5002), ("single", 5003)):
+    for name, port in (("registry", 5000), ("replicated", 5002), ("single", 5003)):
         (here / f"{name}.yml").write_text(S3_REGISTRY.replace("@BUCKET@", name).replace("@PORT@", str(port)))
     (here / "cache.yml").write_text(CACHE_REGISTRY)
     for name in ("password", "secrets"):

@@ -8,7 +8,7 @@ import shutil
 
 import pytest
 
-from kept import journal, programs
+from kept import breaks, journal, programs
 from kept.releases import releases_with
 from paths import PROGRAMS, ROOT
 
@@ -46,7 +46,7 @@ def keys(kept, build, _):
 
 
 def values(kept, build, here):
-    done, found = programs.configuration(build.folder, (kept / "regha.conf").read_text(), here)
+    done, found = programs.configuration(build.folder, breaks.read_text(kept / "regha.conf"), here)
     if done.returncode != 0:
         yield f"regha.conf is refused:\n{done.stderr}"
         return
@@ -57,7 +57,7 @@ def values(kept, build, here):
 
 
 def exits(kept, build, here):
-    programs.configuration(build.folder, (kept / "regha.conf").read_text(), here)
+    programs.configuration(build.folder, breaks.read_text(kept / "regha.conf"), here)
     shutil.copy(kept / "cluster.key", here)
     (here / "cluster.key").chmod(0o600)
     for line in programs.read(kept / "exits.txt"):

@@ -26,7 +26,8 @@ void filter_plan_begin(const struct settings *settings, const struct settings_re
     static_assert(sizeof(ret_filter->name) == sizeof(registry->params.name), "the name fits");
 
     memset(ret_filter, 0, sizeof(*ret_filter));
-    snprintf(ret_filter->name, sizeof(ret_filter->name), "%s", registry ? registry->params.name : PROXY_BYPASS_NAME);
+    snprintf(ret_filter->name, sizeof(ret_filter->name), "%s",
+             registry ? registry->params.name : PROXY_BYPASS_NAME);
     for (size_t i = 0; registry && i < registry->allowed_networks.count; i++)
         ret_filter->sources[ret_filter->source_count++] = registry->allowed_networks.networks[i];
     for (size_t i = 0; router && i < router->address_count; i++) {

@@ -141,7 +141,7 @@ def test_rules_reach_every_node_and_survive_a_mistake(cluster):
     cluster.set_rules("\ufeff# Nobody.\rdeny all;\r\n")
     cluster.wait_statuses(403, 403)
     cluster.wait_for_open_ports()
-    assert "proxy rules --off" in run(cluster.nodes[0], "user", "enable-roles", "--no-node-proxy", "--force", status=6)
+    assert "proxy rules --off" in run(cluster.nodes[0], "user", "enable-roles", "--host", VIP, status=6)
     cluster.wait_statuses(403, 403, path="/auth/health")
     assert 'unknown directive "typo" in line 2' in cluster.set_rules("\ntypo;", status=1)
     edit(cluster.nodes[0], RULES, "", "typo;")

@@ -105,6 +105,16 @@ static void a_named_program_stays(void **)
     assert_string_equal(convert(text, LOCAL LOGIN), text);
 }
 
+static void an_included_entry_is_converted_in_its_file(void **)
+{
+    static const char main_file[] = "@include \"cluster.conf\"\n";
+
+    put(ADMIN_REGHA_DIR "/cluster.conf", CLUSTER(""));
+    assert_string_equal(convert(main_file, LOCAL), main_file);
+    assert_non_null(strstr(get(ADMIN_REGHA_DIR "/cluster.conf"), "require_login = false"));
+    assert_non_null(strstr(get(ADMIN_REGHA_DIR "/cluster.conf"), "command = "));
+}
+
 static void stamped_files_need_no_conversion(void **)
 {
     put(ADMIN_REGHA_CONF, CLUSTER("share = true;"));
@@ -124,6 +134,7 @@ int main(void)
         TEST(a_cache_needs_a_key_only_for_an_upstream_login),
         TEST(only_the_drain_timeout_of_an_early_setup_changes),
         TEST(a_named_program_stays),
+        TEST(an_included_entry_is_converted_in_its_file),
         TEST(stamped_files_need_no_conversion),
     };
 

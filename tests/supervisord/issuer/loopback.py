@@ -85,7 +85,7 @@ class Case(unittest.TestCase):
             "  delete:\n    enabled: true\n  redirect:\n    disable: true\n"
             f"http:\n  addr: :{REGISTRY_PORT}\n  secret: test\n{http}"
         )
-        self.ctl("certificate install --own-ca" + (f" --dns-name {dns_name}" if dns_name else ""))
+        self.ctl("certificate install --own-ca" + (f" --public-name {dns_name}" if dns_name else ""))
         self.ctl("user enable-roles")
 
     def ctl(self, line, status=0):

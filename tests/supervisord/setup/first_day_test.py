@@ -128,7 +128,7 @@ def test_blanks_around_an_answer_are_ignored(node):
 
 @pytest.mark.long
 def test_the_node_proxy_is_offered_and_survives_a_correction(node):
-    node.refuses(f"{DRAFT} --no-tls --node-proxy", "TLS")
+    node.refuses(f"{DRAFT} --no-tls --node-proxy", "cannot be combined")
     node.shell("mkdir /run/top; touch /run/top/nginx; mount -t overlay -o lowerdir=/run/top:/usr/sbin x /usr/sbin")
     node.shell("mount --bind /run/top/nginx /usr/sbin/nginx")
     node.shell("printf '#!/bin/sh\\n' >sbin/apt-get; chmod +x sbin/apt-get")

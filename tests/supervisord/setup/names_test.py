@@ -185,7 +185,7 @@ def test_a_terminal_asks_for_the_name(node):
     for name in (NAME, ""):
         node.reset()
         master, terminal = pty.openpty()
-        words = node.machine.enter("reghactl", *FIRST_SETUP.split())
+        words = node.machine.enter("reghactl", *FIRST_SETUP.split(), "--recommended")
         process = subprocess.Popen(words, stdin=terminal, stdout=terminal, stderr=terminal, env=ENVIRONMENT)
         os.close(terminal)
         dialogue = {"Name that": "https://a", "not a DNS name": name, "Daily backup": "", "Make these changes": "y"}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Checks what regha-setup plans, writes and refuses, without root.
 
-Each case has an empty machine in a user namespace. No daemon runs there, and all users have the ID 0.
+Each case has an empty machine in a user namespace. No daemon runs there, and all users but regha and regha-hook have the ID 0.
 """
 
 import base64
@@ -67,6 +67,7 @@ for name in root docker-registry $(grep -o 'regha[a-z-]*' /usr/local/lib/regha.c
     echo "$name:x:0:0::/:" >>/etc/passwd
     echo "$name:x:0:" >>/etc/group
 done
+sed -i "s/^regha:x:0/regha:x:990/; s/^regha-hook:x:0:0/regha-hook:x:991:991/" /etc/passwd
 chmod 755 {VERSION_2}
 chmod 644 {VERSION_3}
 ip address flush lan
@@ -125,9 +126,9 @@ class Host:
         for pattern in patterns:
             assert re.search(pattern, done.stdout), done.stdout
 
-    def set_up_unshared(self, line: str) -> None:
+    def set_up_unshared(self, line: str, *patterns: str) -> None:
         """Leaves the files as on a hand-written node, because a shared change would need reghad."""
-        self.check(line)
+        self.check(line, *patterns)
         self.shell("rm -r /etc/regha/shared /etc/regha/local/draft.json || true")
 
     def check_without_change(self, line: str, *patterns: str, status: int) -> None:
@@ -219,7 +220,7 @@ class TestEdits:
         host.refuse("setup --yes --access-key other --secret-file secret", "overrides accesskey")
 
     def test_node_proxy(self, host: Host) -> None:
-        host.refuse(f"{SETUP} --open --node-proxy", "roles")
+        host.check_without_change(f"{SETUP} --open --node-proxy", "cannot be combined", status=2)
         host.plan(f"{SETUP} --node-proxy --dns-name a.test", "regha-proxy.service", "https://a.test")
         host.shell("rm -r /run/systemd")
         host.refuse(f"{SETUP} --node-proxy", "needs systemd")
@@ -248,7 +249,7 @@ class TestLines:
     def test_only_the_full_plan_has_the_answers_and_the_token(self, host: Host) -> None:
         line = f"setup {PLACE},{SECOND}"
         host.plan(line, "save the answers in /etc/regha/local/draft.json", "issue a join token")
-        host.check(line, "Make these", without("save the answers"), without("token"), status=1)
+        host.check(line, "Make these", without("save the answers"), without("join token"), status=1)
 
     def test_join_file_is_named_unless_it_stays(self, host: Host) -> None:
         host.check(f"{SETUP},{SECOND}")
@@ -261,7 +262,7 @@ class TestLines:
     def test_following_the_firewall_alone_is_no_change(self, host: Host) -> None:
         host.plan(f"{SETUP} --open-firewall", without("its rules"))
         host.shell("touch /etc/ufw-rules")
-        host.check(SETUP, "add rules to ufw")
+        host.set_up_unshared(SETUP, "add rules to ufw")
         host.check("setup --open-firewall", "Nothing to change", without("its rules"), without("Make these"))
         host.plan("setup --open-firewall --vrid 7", "let regha update its rules in ufw")
 
@@ -309,9 +310,10 @@ class TestVersions:
         host.shell(f"cat rsa.crt ec.crt >{bundle}; chmod +x {VERSION_3}")
         token = "realm: https://a.test", "service: a", "issuer: a", f"rootcertbundle: {bundle}"
         host.add_old_registry("auth:\n  token:\n" + "".join(f"    {setting}\n" for setting in token))
-        host.plan(ADOPT, "keep Distribution 2.8")
+        line = ADOPT.replace("--open", "--skip-broken")
+        host.plan(line, "keep Distribution 2.8")
         host.shell(f"chmod -x {VERSION_2}; rm -r /run/systemd")
-        host.run(f"LD_PRELOAD=/usr/local/lib/libkeep_groups.so reghactl {ADOPT}")  # The copy needs reghad.
+        host.run(f"LD_PRELOAD=/usr/local/lib/libkeep_groups.so reghactl {line}")  # The copy needs reghad.
         rsa, ec = json.loads(host.shell("cat /etc/regha/registry/*jwks*"))["keys"]
         modulus = base64.urlsafe_b64decode(rsa["n"] + "==").hex().upper()
         assert host.shell("openssl x509 -noout -modulus -in rsa.crt") == f"Modulus={modulus}\n"
@@ -320,7 +322,7 @@ class TestVersions:
 
 class TestReset:
     def test_drop_ins_of_an_invalid_configuration_are_named(self, host: Host) -> None:
-        host.check(SETUP)
+        host.set_up_unshared(SETUP)
         host.shell(f"echo '(' >>{CONF}")
         host.refuse("reset --yes", "use --force")
         host.check("reset --yes --force", "(?s)Reset leaves:.*regha-launcher.service.d/regha-directory.conf")

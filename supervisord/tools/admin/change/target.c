@@ -164,15 +164,15 @@ static int edit_key(const struct admin_target *target, edit_function *edit, cons
 {
     CLEANUP(cleanup_free_string) char *text = NULL;
     char path[64];
-    int r = admin_target_copy_file(target, ADMIN_REGHA_CONF, &text, err);
+    const char *file =
+        admin_stage_find_entry_file(&target->change->files, target->settings, target->registry);
+    int r = admin_target_copy_file(target, file, &text, err);
 
     snprintf(path, sizeof(path), "registries[%td].%s",
              target->registry - target->settings->registries, name);
     if (r == 0)
         r = edit(&text, path, value, err);
-    return r < 0
-               ? r
-               : admin_change_put(target->change, ADMIN_REGHA_CONF, text, ADMIN_ACCESS_PUBLIC, err);
+    return r < 0 ? r : admin_change_put(target->change, file, text, ADMIN_ACCESS_PUBLIC, err);
 }
 
 static int remove_key(char **text, const char *path, const char *value, struct err *err)

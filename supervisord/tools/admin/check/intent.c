@@ -9,7 +9,6 @@
 #include "supervisord/tools/admin/revisions/rule.h"
 #include "supervisord/world/redact.h"
 
-
 static bool is_secret(const struct admin_values_difference *difference)
 {
     const char *name = strrchr(difference->key, '.');

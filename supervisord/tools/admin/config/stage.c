@@ -17,6 +17,7 @@
 #include "supervisord/issuer/token.h"
 #include "supervisord/settings/host.h"
 #include "supervisord/settings/model/cluster_state.h"
+#include "supervisord/settings/syntax/value_origin.h"
 
 /* The state behind the host callbacks, which read the snapshot instead of the disk. */
 struct stage {
@@ -91,6 +92,17 @@ const char *admin_stage_find_default_registry(const struct admin_snapshot *snaps
         name = params->name;
     }
     return name;
+}
+
+const char *admin_stage_find_entry_file(const struct admin_snapshot *snapshot,
+                                        const struct settings *settings,
+                                        const struct settings_registry *registry)
+{
+    const struct value_origin *origin =
+        value_origin_find(settings->origins, registry->params.config_path, VALUE_ORIGIN_OF_FIELD);
+    const struct admin_file *file = admin_snapshot_find(snapshot, origin->file);
+
+    return file ? file->path : ADMIN_REGHA_CONF;
 }
 
 /* Host callbacks. */

@@ -41,4 +41,9 @@ int admin_stage_add_bundle(struct admin_snapshot *snapshot, struct arena *arena,
 
 void admin_stage_free_settings(struct settings **settings); /* For CLEANUP(). */
 
+/* Returns regha.conf, or the included file of the snapshot that has the registry's entry. */
+const char *admin_stage_find_entry_file(const struct admin_snapshot *snapshot,
+                                        const struct settings *settings,
+                                        const struct settings_registry *registry);
+
 #endif

@@ -46,7 +46,9 @@ static int set_key(const struct conversion *conversion, const char *name, const 
 
     snprintf(key, sizeof(key), "registries[%td].%s",
              conversion->registry - conversion->settings->registries, name);
-    return edit_file(conversion, ADMIN_REGHA_CONF, settings_edit_set, key, value);
+    const char *path =
+        admin_stage_find_entry_file(conversion->files, conversion->settings, conversion->registry);
+    return edit_file(conversion, path, settings_edit_set, key, value);
 }
 
 static bool is_set(const struct conversion *conversion, const void *field)
@@ -58,7 +60,10 @@ static int name_program(const struct conversion *conversion, const char *program
 {
     if (is_set(conversion, conversion->registry->params.argv))
         return 0;
-    return set_key(conversion, "command", admin_registry_program_format_command(program).text);
+    const int r =
+        set_key(conversion, "command", admin_registry_program_format_command(program).text);
+    /* An entry that only an @include inside the list provides has no key path. It keeps the default. */
+    return r == -ENOTSUP || r == -ENOENT ? 0 : r;
 }
 
 static int name_default_program(const struct conversion *conversion)
@@ -94,7 +99,7 @@ static int convert_registry(const struct conversion *conversion)
         return r;
     if (info.is_open && !is_set(conversion, &registry->requires_login) &&
         (!info.is_pull_through_cache ||
- (info.upstream.has_login && !registry->allowed_networks.is_set)))
+         (info.upstream.has_login && !registry->allowed_networks.is_set)))
         r = set_key(conversion, "require_login", "false");
     if (r == 0 && settings_safety_has_undeclared_storage(conversion->settings, registry, &info))
         r = set_key(conversion, "store.kind", "\"directory\"");
@@ -130,11 +135,12 @@ int admin_migration_config_check_shared(const struct settings *settings, struct 
 
         if (!value_origin_is_set_in_file(settings->origins, registry->params.argv) &&
             admin_registry_program_get_version(registry) == 3)
-            return err_set(err, EPERM,
-                           "the cluster's regha.conf does not name the program of registry %s; on a "
-                           "member, add the line for command that `reghad -t --dump` prints, run "
-                           "`reghactl apply`, and get a new join line",
-                           registry->params.name);
+            return err_set(
+                err, EPERM,
+                "the cluster's regha.conf does not name the program of registry %s; on a "
+                "member, add the line for command that `reghad -t --dump` prints, run "
+                "`reghactl apply`, and get a new join line",
+                registry->params.name);
     }
     return 0;
 }

@@ -18,13 +18,13 @@
 int admin_migration_config_convert(struct admin_snapshot *files, struct arena *arena,
                                    struct err *err);
 
-/* For files that are saved or shared: names each default program, which would otherwise count as 2.8. */
+/* For files that are saved: names each default program, which would otherwise count as 2.8. */
 int admin_migration_config_stamp(struct admin_snapshot *files, struct arena *arena,
                                  struct err *err);
 
 /*
- * A shared configuration is signed, so a joining node cannot convert it. Fails if it lacks the stamp,
- * and this node would therefore choose another program than a member of 0.7.0.
+ * A shared configuration is signed, so a joining node cannot convert it. Fails if it names no
+ * program, and this new node would therefore choose another program than a member of 0.7.0.
  */
 int admin_migration_config_check_shared(const struct settings *settings, struct err *err);
 

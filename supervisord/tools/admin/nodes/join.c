@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/cleanup.h"
 #include "base/os/file_save.h"
@@ -149,7 +150,9 @@ static int parse_files(struct admin_join *join, struct err *err)
         r = admin_migration_config_convert(&join->files, join->arena, err);
     if (r == 0)
         r = admin_stage_parse(&join->files, stderr, &join->settings, err);
-    return r == 0 && join->shared ? admin_migration_config_check_shared(join->settings, err) : r;
+    if (r == 0 && join->shared && access(ADMIN_REGHA_CONF, F_OK) < 0)
+        r = admin_migration_config_check_shared(join->settings, err);
+    return r;
 }
 
 int admin_join_compare(struct admin_join *join, struct err *err)

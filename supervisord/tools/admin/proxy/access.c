@@ -13,8 +13,8 @@
 #include "base/strbuf.h"
 #include "supervisord/settings/proxy_gate.h"
 
-#define BLANKS " \t\r\n"
-#define DIRECTIVE_BYTES 4096
+#define BLANKS                " \t\r\n"
+#define DIRECTIVE_BYTES       4096
 #define LOCAL_RULES_BYTES_MAX ((size_t)16 * 1024 * 1024)
 
 /* A final '*' stands for any remainder. Whatever this list lacks may select clients or requests. */

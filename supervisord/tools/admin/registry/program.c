@@ -22,8 +22,10 @@ const char *admin_registry_program_find(int major_version)
 
 bool admin_registry_program_is_installed(int major_version)
 {
-    return registry_binary_detect_major_version(admin_registry_program_find(major_version)) ==
-           major_version;
+    const char *program = admin_registry_program_find(major_version);
+
+    return access(program, X_OK) == 0 &&
+           registry_binary_detect_major_version(program) == major_version;
 }
 
 struct admin_registry_program_command admin_registry_program_format_command(const char *program)

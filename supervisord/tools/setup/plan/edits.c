@@ -553,7 +553,5 @@ int setup_edits_stage(const struct setup_machine *machine, const struct setup_ch
         r = setup_registry_program_stage(machine, choices, change, err);
     if (r >= 0 && !setup_machine_is_configured(machine))
         r = declare_open_registry(change, err);
-    if (r >= 0 && choices->enables[SETUP_FEATURE_SHARED_CONFIG] && !change->is_shared)
-        r = admin_migration_config_stamp(&change->files, change->arena, err);
     return MIN(r, 0);
 }
