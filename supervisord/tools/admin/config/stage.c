@@ -100,7 +100,9 @@ const char *admin_stage_find_entry_file(const struct admin_snapshot *snapshot,
 {
     const struct value_origin *origin =
         value_origin_find(settings->origins, registry->params.config_path, VALUE_ORIGIN_OF_FIELD);
-    const struct admin_file *file = admin_snapshot_find(snapshot, origin->file);
+    /* The origin is the stage's private copy. */
+    const char *path = strstr(origin->file, ADMIN_REGHA_DIR "/");
+    const struct admin_file *file = path ? admin_snapshot_find(snapshot, path) : NULL;
 
     return file ? file->path : ADMIN_REGHA_CONF;
 }
