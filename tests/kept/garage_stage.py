@@ -102,6 +102,11 @@ def images(nodes):
             for name, image in json.loads(sample(nodes, "images.json")).items()}
 
 
+def send_order(nodes, former, name):
+    result, refusal = former.ask(speaker.GC, recorded(nodes, f"order-{name}"))
+    stage.check(f"the order {name} is accepted", result == 0, refusal)
+
+
 def start_with_marker(nodes, node, marker, path=MARKER):
     (node.root / path).write_bytes(marker)
     node.run("chown", "regha:", f"/{path}")

@@ -93,7 +93,7 @@ def test_running_cluster(nodes, facts):
     nodes.start_proxy()
     nodes.wait_for_proxy("/private", "HTTP/1.1 410")
     nodes.wait_for_proxy("/", PAGE)
-    check_images(nodes.log_in(facts["admin"]), facts["images"])
+    check_images(nodes.log_in(facts["admin"], port=443), facts["images"])
     nodes.pull_from_cache(nodes.make_upstream())
     revisions = nodes.shell_json("reghactl -j revision list")["revisions"]
     for kept in facts["revisions"]:

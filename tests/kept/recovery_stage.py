@@ -78,10 +78,10 @@ class Stage(shared_stage.Stage):
         self.wait_in_sync(("n1",))
         self.shell("reghactl certificate renew --if-due")  # The kept certificate expires.
 
-    def log_in(self, login: str | None, address: str = VIP) -> TokenClient:
+    def log_in(self, login: str | None, address: str = VIP, port: int = 5000) -> TokenClient:
         """Waits until the registry and its issuer answer."""
         ca_file = self.path(SITE_CERTIFICATE if self.path(SITE_CERTIFICATE).exists() else "/etc/regha/ca.crt")
-        client = Client(self.client, f"https://{address}:5000", login, ca_file)
+        client = Client(self.client, f"https://{address}:{port}", login, ca_file)
 
         def answers() -> bool:
             with contextlib.suppress(*CONNECTION_ERRORS):

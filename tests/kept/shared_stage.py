@@ -95,10 +95,11 @@ def sample(nodes, name):
     return nodes.kept / nodes.directory / name
 
 
-def check_installed(node, directory):
-    """The node has the kept configuration files, with their contents, owners and modes."""
+def check_installed(node, directory, converted=()):
+    """The node has the kept configuration files, with their contents, owners and modes. Those in `converted` may differ."""
     found, expected = snapshot(node, *CONFIG_DIRECTORIES), configuration_files(load(directory))
-    different = [line for line, content in expected.items() if found.get(line) != content]
+    different = [line for line, content in expected.items()
+                 if line not in found or (found[line] != content and not line.endswith(converted))]
     stage.check(f"{node.name} has the files of {directory.name}", not different, different)
 
 

@@ -10,11 +10,13 @@ from kept.stage import check
 from waiting import wait_for
 
 pytestmark = [*STAGE_MARKS, pytest.mark.sanitized]
+REGISTRY_DIRECTORIES = [f"/media/registry{path}" for path in ("", "/docker", "/docker/registry", "/docker/registry/v2")]
 
 
 @pytest.fixture(scope="module", params=releases_with("shared"))
 def nodes(request, build):
-    with shared_stage.Stage(request.param, build=build) as nodes:
+    with shared_stage.Stage(request.param, build=build, registry_version=2) as nodes:
+        nodes.nodes[0].run("install", "-d", "-o", "docker-registry", *REGISTRY_DIRECTORIES)
         yield nodes
 
 
@@ -29,7 +31,9 @@ def test_join_file(nodes):
     (node.root / "run/join").write_bytes(sample(nodes, "join").read_bytes())
     try:
         ctl(node, "setup", "--yes", "--join", "/run/join")
-        check_installed(node, sample(nodes, "local"))
+        check_installed(node, sample(nodes, "local"), converted=("regha.conf", "config.yml"))
+        check("the drain timeout", "draintimeout: 1h" in (node.etc / "docker/registry/config.yml").read_text())
+        check("the program", "/usr/bin/docker-registry" in (node.etc / "regha/regha.conf").read_text())
     finally:
         erase(node)
 

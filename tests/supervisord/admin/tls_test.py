@@ -171,7 +171,7 @@ def test_replaces_the_ca(stage):
     stage.reset()
     stage.refuses("certificate replace-ca", "no CA", 6)
     stage.ctl("certificate install pki/good.pem pki/leaf.key")
-    first, old = stage.ctl(f"certificate install --own-ca --public-name {certificates.NAME}"), trusted()
+    first, old = stage.ctl("certificate install --own-ca"), trusted()
     expect(first["names"] == [VIP, certificates.NAME], first)
     stage.refuses("certificate replace-ca --finish", "no replacement", 6)
     stage.ctl("certificate replace-ca")

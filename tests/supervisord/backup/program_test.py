@@ -309,7 +309,7 @@ class Directories(Copies, Case):
         """Makes the edit, and returns what `apply` would say. Only that command needs the shared configuration."""
         shell(f"{PROGRAMS}/reghactl key create /etc/regha/cluster.key >/dev/null || true; {PROGRAMS}/regha-admin init")
         REGHA_CONF.write_text(REGHA_CONF.read_text().replace(old, new))
-        output = admin("apply", "--dry-run")["output"]
+        output = admin("apply", "--dry-run", status=1)["output"]  # It ends where it needs reghad.
         shutil.rmtree(REGHA_CONF.parent / "shared")
         return output
 

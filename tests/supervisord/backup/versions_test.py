@@ -250,9 +250,10 @@ class NewClusters(Case):
             self.assertEqual(configured_version(), expected)
 
     def test_existing_config_keeps_version_2_if_that_is_installed(self):
-        setup("--tls")
-        self.assertEqual(configured_version(), 2)
         for installed, expected in (((2, 3), 2), ((3,), 3)):
+            configure_version_2(self.store.yaml)
+            setup("--tls")
+            self.assertEqual(configured_version(), 2)
             REGHA_CONF.unlink()
             install_only(*installed)
             self.create()

@@ -7,6 +7,7 @@ import pytest
 
 from supervisord.setup.nodes import (
     CLOSED_CONFIG,
+    CONF,
     CONFIG,
     OLD,
     OPEN_CONFIG,
@@ -76,10 +77,11 @@ def test_the_owner_of_a_needed_port_is_named(node):
 
     for port in (9652, 9651, 5000):
         owner = occupy(port)
-        node.refuses(f"{SETUP} {NEW}", owner)
-        assert not node.exists("/var/lib/images")
+        assert owner in node.ctl(f"{SETUP} {NEW}", fails=True)
+        assert not node.exists("/var/lib/images") and not node.exists(CONF)
+        node.forget_answers()
     node.ctl(f"{SETUP} {NEW} --port 5001")
-    node.shell("rm -r /etc/regha/shared")  # A shared change would need reghad.
+    node.shell("rm -r /etc/regha/shared /etc/regha/local/draft.json")  # A shared change would need reghad.
     node.refuses("setup --yes --port 5000", owner)
     node.shell("rm -r /run/systemd")
     assert f"Warning: {owner}" in node.ctl("setup --yes --port 5000")

@@ -154,7 +154,7 @@ def firewall_and_join(first, second, options):
     assert not changed(first, "--open-firewall")
     expect(second, 1, "join its cluster", "--nodes", f"{NODE} {OTHER}", *options[:2], "--port", "443")
     join = second.folder / "join"
-    join.write_text(first.machine.run("sh", "-c", PRINT_JOIN_FILE).stdout)
+    first.machine.run("sh", "-c", f"{PRINT_JOIN_FILE} >{join}")
     assert changed(second, "--join", join, "--dry-run") and not (second.folder / "etc/regha/regha.conf").exists()
     first.machine.run(*f"ufw delete allow from {OTHER} to any port 9652".split())
     done = expect(second, 1, "reaches no other node", "--join", join)
@@ -186,7 +186,7 @@ def changes_keep_the_rest(first, second):
 
 def recommended_on_an_existing_cluster(first, second, password):
     """--recommended needs the issuer's port, and keeps the users, the certificate and the undo period."""
-    write(first, FILES[0], first.read(FILES[0]).replace('mode = ', 'gc = { keep_deleted = "1h"; }; mode = '))
+    write(first, FILES[0], first.read(FILES[0]).replace("gc = {", 'gc = { keep_deleted = "1h";'))
     first.machine.run("reghactl", "apply", seconds=180)
     before, certificate = first.files(), first.read("/etc/docker/registry/tls.crt")
     done = expect(first, 0, "clients must also reach TCP port 5002", "--recommended", "--dry-run")

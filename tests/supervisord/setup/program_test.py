@@ -84,11 +84,11 @@ def test_long_paths_survive_an_edit(stage):
     assert done.returncode == 0, done.stdout + done.stderr
     stage.machine.run("rm", "-r", "/etc/regha/shared")
     edited = config.read_text()
-    assert own.splitlines()[-1] in edited and "# local" in edited and "127.0.0.1:5001" in edited, edited
+    assert "certificate: /etc/docker/registry/crt," in edited and "# local" in edited and "127.0.0.1:5001" in edited, edited
     assert "filesystem" not in edited and "bucket: 'registry'" in edited, edited
     done = stage.setup("--yes", "--nodes", f"{NODE} 192.0.2.12", "--address", "192.0.2.101", "--vrid", "52")
     assert all(text in stage.read(FILES[0]) for text in ('"192.0.2.12"', '"192.0.2.101"', "52")), done.stderr
-    stage.machine.run("sh", "-c", "mv /run/no-systemd /run/systemd && rm -r /etc/regha")
+    stage.machine.run("sh", "-c", "mv /run/no-systemd /run/systemd && rm -r /etc/regha /etc/docker/registry/*")
     config.write_text(original)
 
 

@@ -46,6 +46,7 @@ def serve(stage, handler):
 
 
 def run_setup(stage, url, *words):
+    stage.forget_answers()
     (stage.folder / "secret").write_text(ceph.SECRET_KEY + "\n")
     return stage.setup("--yes", "--nodes", NODE, "--address", ADDRESS, "--s3", url, "--access-key", ceph.ACCESS_KEY,
                        "--secret-file", stage.folder / "secret", *words)
@@ -157,5 +158,5 @@ def test_setup_quota_and_gc_on_ceph(stage, ceph_server):
     set_quota("disable")
     path = stage.folder / "etc/regha/regha.conf"
     path.write_text(path.read_text().replace('kind = "ceph"', 'kind = "s3"'))
-    assert reghactl("reload").returncode == 0
+    assert reghactl("apply").returncode == 0
     wait_for('gc with kind = "s3"', lambda: reghactl("gc").returncode == 0, 60, every=0.5)

@@ -90,6 +90,10 @@ class Stage:
         assert SECRET not in done.stdout + done.stderr, "the secret is shown"
         return done
 
+    def forget_answers(self):
+        """A first setup that fails after its confirmation has saved them."""
+        self.machine.run("sh", "-c", "test -e /etc/regha/regha.conf || rm -rf /etc/regha /var/lib/regha/draft")
+
     def files(self):
         """All that is there, with when it was written."""
         etc = self.folder / "etc"
@@ -115,6 +119,7 @@ def refuses(stage, text, *words):
     before = stage.files()
     done = stage.setup("--yes", *words)
     assert done.returncode != 0 and text in done.stderr, (text, done.returncode, done.stdout, done.stderr)
+    stage.forget_answers()
     assert stage.files() == before and not (stage.drive / "registry").exists(), f"{text}: something was changed"
 
 

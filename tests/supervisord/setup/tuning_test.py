@@ -22,6 +22,7 @@ class Node(Stage):
     def succeed(self, *words, **environment):
         done = self.setup("--yes", *words, **environment)
         assert done.returncode == 0, done.stdout + done.stderr
+        self.machine.run("rm", "-rf", "/etc/regha/shared", "/etc/regha/local")  # A shared change would need reghad.
         return done
 
     def use(self, server, *words):
@@ -86,7 +87,7 @@ def minio(node):
 @pytest.fixture(scope="module")
 def plain(node, store):
     """The config.yml of a new cluster without TLS."""
-    node.use(store)
+    node.use(store, "--open", "--no-tls")
     return node.config
 
 
@@ -107,7 +108,7 @@ def negotiated_http_version(node, program):
 
 def test_new_cluster_is_tuned(node, plain):
     assert THRESHOLD in plain and NO_HTTP2.search(plain) and node.notes() == [], plain
-    node.succeed("--tls")
+    node.succeed("--tls", "--dns-name", "registry.example.org")
     for program in filter(None, map(real.find_registry, (2, 3))):
         assert negotiated_http_version(node, program) == "1.1", program
 
@@ -116,7 +117,7 @@ def test_existing_cluster_only_gets_notes(node, store):
     node.config = before = untuned(node.config)
     assert negotiated_http_version(node, real.find_registry(2)) == "2"
     node.use(store, "--tls")
-    node.succeed("--tls", "--dns-name", "registry.example.org")
+    node.succeed("--tls", "--dns-name", "other.registry.example.org")
     node.machine.run("reghactl", "certificate", "renew")
     assert node.config == before, node.config
     assert node.notes() == ["http.http2.disabled", "storage.s3.multipartcopythresholdsize"]
@@ -128,7 +129,7 @@ def test_first_setup_tunes_an_existing_file(node, store):
     for text, has_threshold in ((aliased, False), (old, True)):
         node.forget_cluster()
         node.config = text
-        node.use(store)
+        node.use(store, "--open")
         assert (THRESHOLD in node.config) == has_threshold and NO_HTTP2.search(node.config), node.config
 
 
@@ -165,7 +166,5 @@ def test_directory_gets_a_note_once(node):
     assert "status 500" not in node.succeed("--folder", "/var/lib/images").stderr
     if program := real.find_registry(3):
         path = node.folder / "etc/regha/regha.conf"
-        path.write_text(
-            path.read_text().replace("mode =", f'command = ( "{program}", "serve", "{{bundle}}/registry.yml" ); mode =')
-        )
+        path.write_text(path.read_text().replace(real.find_registry(2), program))
         assert "status 500" not in node.succeed("--folder", "/var/lib/other").stderr

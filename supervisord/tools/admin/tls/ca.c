@@ -512,6 +512,14 @@ static bool drop_addresses_if_excluded(const struct admin_pem_objects *ca,
     return true;
 }
 
+static bool has_wildcard(const struct admin_ca_names *names)
+{
+    for (size_t i = 0; i < names->count; i++)
+        if (names->names[i][0] == '*')
+            return true;
+    return false;
+}
+
 int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
                    const struct admin_ca_request *request, struct err *err)
 {
@@ -525,7 +533,9 @@ int admin_ca_renew(struct admin_pem_pair *ca, struct admin_pem_pair *server,
 
     if (previous)
         admin_ca_add_certificate_names(&names, previous, false);
-    const struct admin_ca_names *permitted = request->may_drop_names ? request->names : &names;
+    /* A new CA keeps the names in use, but a wildcard would let it sign for a whole foreign domain. */
+    const struct admin_ca_names *permitted =
+        request->may_drop_names && has_wildcard(&names) ? request->names : &names;
     const int is_ca_changed = load_ca(ca, permitted, request->now, &issuer, err);
     if (is_ca_changed < 0)
         return is_ca_changed;
