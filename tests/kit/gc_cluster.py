@@ -15,6 +15,7 @@ from waiting import LabError, wait_for
 
 SECONDS = 150
 CACHE = "  cache:\n    blobdescriptor: inmemory\n"
+NO_UNDO = 'keep_deleted = "0s";'
 REMOVAL_MARKER = "state/regha/gc-removal"
 ON_GARAGE = os.environ.get("REGHA_LAB_STORE") == "garage"
 
@@ -22,13 +23,14 @@ ON_GARAGE = os.environ.get("REGHA_LAB_STORE") == "garage"
 class Collected(garage.GarageCluster if ON_GARAGE else Cluster):
     """The registries have a cache, which would go on to offer a deleted blob."""
     endpoint = "http://127.0.0.1:9000"
-    gc = 'grace = "1s"; settle = "1s"; keep_deleted = "0s";'
+    gc = 'grace = "1s"; settle = "1s";'
 
     def __init__(self):
         super().__init__()
         self.registry.default_mode = "active-active"
 
     def configure(self, more=""):
+        more += "" if "keep_deleted" in more else NO_UNDO
         super().configure(registry_extra=f'gc = {{ {self.gc} {more} }}; ', extra="metrics = { names = true; };\n")
         path = self.nodes[0].etc / registry.PATH.removeprefix("/etc/")
         text = path.read_text() if ON_GARAGE else registry.configuration(self.endpoint)

@@ -64,7 +64,7 @@ class MemberCluster(Cluster):
         nodes = " ".join(f"{node.name}={node.address}" for node in self.nodes)
         options = ("--address", VIP, "--nodes", nodes, "--no-roles", "--login", "alice", *self.storage_options)
         self.login = "alice:" + admin(first, "setup", "--yes", *options, environment=self.setup_environment)["password"]
-        first.run("rm", "-r", "/etc/regha/shared", "/etc/regha/local/draft.json")  # An edit would need all nodes.
+        first.run("rm", "-r", "/etc/regha/shared")  # An edit would need all nodes.
         edit(first, REGHA_CONF, "vrid = 51;", 'vrid = 51; advert_interval = "500ms";')
         self.token = admin(first, "setup", "--yes", "--shared-config")["token"]
         self.start([first])

@@ -29,11 +29,14 @@ static void check_login(struct defaults_context *defaults, const struct settings
 {
     const char *path = registry->params.config_path;
 
-    if (info->has_ignored_login)
-        report_config_warning(defaults, path, "%s " REGISTRY_YAML_IGNORED_LOGIN_TEXT, path);
-    if (!info->is_open || !registry->requires_login || defaults->host->is_registry_info_cached)
+    if (!info->is_open || !registry->requires_login || defaults->host->is_registry_info_cached) {
+        if (info->has_ignored_login)
+            report_config_warning(defaults, path, "%s " REGISTRY_YAML_IGNORED_LOGIN_TEXT, path);
         return;
-    if (info->is_pull_through_cache && info->upstream.has_login)
+    }
+    if (info->has_ignored_login)
+        report_config_error(defaults, path, "%s " REGISTRY_YAML_IGNORED_LOGIN_TEXT, path);
+    else if (info->is_pull_through_cache && info->upstream.has_login)
         report_config_error(
             defaults, path,
             "%s requires no login, so anyone could pull with the upstream's login: add users or allowed_networks, or set require_login = false",

@@ -59,7 +59,7 @@ def test_mistakes_are_refused(cluster):
     ):
         before = path_of(n2, path).read_text()
         edit(n2, path, old, new)
-        assert cause in run(n2, "apply", status=6)
+        assert cause in run(n2, "apply", status=1 if old == section else 6)
         path_of(n2, path).write_text(before)
     assert anonymous_status(cluster) == 401
 

@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import shutil
+import ssl
 import sys
 
 import pytest
@@ -23,8 +24,10 @@ from machine import Machine
 from scenario import require
 from base_machine import ENVIRONMENT
 from boot.nspawn_machine import codename, fresh_root
+from boot.recommended import find_password
 from paths import ROOT
 from processes import run
+from registry_client import RegistryClient
 from waiting import LabError, wait_for
 
 REGISTRY = f"{VIP}:5000"
@@ -139,12 +142,15 @@ class Example:
         for host in self.hosts:
             wait_for(f"MinIO on {host.name}", lambda: host.run(
                 "curl", "-sfm", "5", "http://127.0.0.1:9000/minio/health/cluster", check=False).returncode == 0, 120, 0.5)
-        first.shell(setup)
+        login = ("admin", find_password(first.shell(setup)))
+        self.api = RegistryClient(self.lab.client, REGISTRY, ssl._create_unverified_context(), login, reuses_connection=False)
         for host in self.hosts[1:]:
             shutil.copy(first.disk / "example/regha.tar", host.disk / "example")
         for host in self.hosts:
             host.shell(self.start)
         self.wait_ready(self.hosts)
+        require(self.api.send("GET", "/v2/").status == 401, "the registry is open")
+        self.lab.client.run("skopeo", "login", "--tls-verify=false", "-u", login[0], "--password-stdin", REGISTRY, text_in=login[1])
         images.push(self.lab.client, self.kept, REGISTRY)
         self.lab.client.run(*images.push_words(self.kept, REGISTRY)[:-1], f"docker://{REGISTRY}/regha/any:latest")
         self.wait_healthy()
@@ -182,16 +188,15 @@ class Example:
     def collect_garbage(self):
         host, garbage = self.hosts[-1], images.make(self.lab.shared, "garbage", [1 << 20])
         images.push(self.lab.client, garbage, REGISTRY)
-        self.lab.client.run("curl", "-sSf", "-X", "DELETE", f"http://{REGISTRY}/v2/lab/garbage/manifests/sha256:{garbage.digest}")
-        for each in self.hosts:
-            path = each.etc / "regha/regha.conf"
-            path.write_text(path.read_text().replace('mode = "active-active";', 'mode = "active-active"; gc = { grace = "1s"; settle = "1s"; };'))
-            each.reghactl("reload")
-        layer = f"http://{REGISTRY}/v2/lab/garbage/blobs/sha256:{next(iter(garbage.blobs))}"
+        self.api.delete("lab/garbage", f"sha256:{garbage.digest}")
+        path = host.etc / "regha/regha.conf"
+        path.write_text(path.read_text().replace("gc = {", 'gc = { grace = "1s"; settle = "1s"; keep_deleted = "0s";'))
+        host.reghactl("apply")
 
         def is_collected():
             self.output = host.reghactl("gc", check=False).stdout
-            return self.lab.client.run("curl", "-sI", "-o", "/dev/null", "-w", "%{http_code}", layer, check=False).stdout == "404"
+            with self.api.command("lab/garbage") as command:
+                return not command.has_blob(f"sha256:{next(iter(garbage.blobs))}")
         try:
             wait_for("gc to delete the layer", is_collected, 120, 1)
         except LabError as error:

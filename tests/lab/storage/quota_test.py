@@ -15,7 +15,7 @@ CODE = "storage-quota-reached"
 
 class Cluster(garage.GarageCluster):
     def configure(self):
-        super().configure(registry_extra=f"gc = {{ {gc_cluster.Collected.gc} }}; ")
+        super().configure(registry_extra=f"gc = {{ {gc_cluster.Collected.gc} {gc_cluster.NO_UNDO} }}; ")
 
 
 pytestmark = [pytest.mark.long, pytest.mark.cluster(make=Cluster)]

@@ -103,8 +103,8 @@ def test_a_terminal_can_decline_tls_and_the_login(stage, choice):
                                     stderr=terminal, start_new_session=True, env={**ENVIRONMENT, "PATH": f"{stage.folder}/sbin:{PATH}"})
     os.close(terminal)
     heard = ""
-    questions = ["Use TLS", "Require a login"] + (["first user", "Name that clients use", "Daily backup"] if choice == "" else [])
-    for question, answer in (*((question, choice) for question in questions), ("Make these changes", "y")):
+    questions = ["Use TLS", "Require a login"] + (["first user", "Name that clients use"] if choice == "" else [])
+    for question, answer in (*((question, choice) for question in questions), ("Daily backup", ""), ("Make these changes", "y")):
         heard = hear(master, heard, question)
         os.write(master, (answer + "\n").encode())
     assert conversation.wait(120) == 0, heard

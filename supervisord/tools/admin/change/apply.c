@@ -52,12 +52,12 @@ static int apply_edits(struct admin_call *call, const char *registry, struct err
         r = admin_change_take_local_edits(change, err);
     if (r == 0 && registry)
         r = admin_target_open(change, registry, &target, err);
+    if (r == 0)
+        r = admin_clients_check_edits(call, &change->files, &change->base, err);
     /* An edit may have changed the VIPs, which the own CA's certificate must list. */
     if (r == 0)
         r = admin_certificate_renew_due(change, false, err);
-    if (r >= 0)
-        r = admin_clients_check_edits(call, &change->files, &change->base, err);
-    if (r == 0) {
+    if (r >= 0) {
         change->client_trial_mode = ADMIN_CHECK_TRIAL_ROLL_BACK;
         r = admin_change_commit(change, err);
     }
