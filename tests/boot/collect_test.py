@@ -10,7 +10,7 @@ from waiting import wait_for
 TREE, DIGEST = "/var/lib/docker-registry/docker/registry/v2", "a" * 64
 FILES = f"{TREE}/blobs/sha256/aa/{DIGEST}/data", f"{TREE}/repositories/r/_layers/sha256/{DIGEST}/link"
 CONFIG = f'nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }} );\n' + run.SELECTED_CONFIG[run.SELECTED_CONFIG.index("virtual_routers"):]
-CONFIG = CONFIG.replace("config = ", 'gc = { settle = "1s"; }; config = ', 1)
+CONFIG = CONFIG.replace("config = ", 'gc = { settle = "1s"; keep_deleted = "0s"; }; config = ', 1)
 DROP_IN = "/etc/systemd/system/regha-launcher.service.d"
 
 

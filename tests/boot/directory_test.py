@@ -60,7 +60,7 @@ def gc_can_delete(machine):
     machine.run("runuser", "-u", "docker-registry", "--", "sh", "-c", 'mkdir -p "${0%/*}" && touch -d yesterday "$0"', GARBAGE)
 
     def has_collected():
-        machine.notes[:] = machine.output("reghactl", "gc")[1].splitlines()[-1:]
+        machine.notes[:] = machine.output("reghactl", "gc", "--keep-deleted", "0", "--confirm")[1].splitlines()[-1:]
         return machine.status("test", "-e", GARBAGE) != 0
     wait_for("gc to delete the blob", has_collected, 90, 1)
 

@@ -14,7 +14,9 @@ import socket
 import ssl
 import sys
 
+import registry
 import upstream
+from boot.operate import REGHA_CONF
 from boot.recommended import (
     ADDRESSES,
     CLIENT_ADDRESS,
@@ -50,6 +52,14 @@ def boot_from(node: Node, part: pathlib.Path) -> None:
     node.shell("id garage || useradd --system --user-group garage; tar -xf disk.tar -C /")
     node.shut_down()
     node.power_on()
+
+
+def name_former_program(node: Node) -> None:
+    """The upgrade step of NEWS.md, which no package has demanded here. It also works after the upgrade."""
+    if "command = " not in node.read(REGHA_CONF):
+        command = f'command = ( "{registry.PROGRAMS[2]}", "serve", "{{bundle}}/registry.yml" );'
+        node.edit(REGHA_CONF, r"\bconfig = ", rf"{command} \g<0>")
+        wait_for("the edit", lambda: node.try_shell("reghactl apply")[0] == 0, 180, 1)
 
 
 def renew_certificate(node: Node) -> None:

@@ -5,7 +5,15 @@ import json
 
 import pytest
 
-from boot.kept_store import REPOSITORY, TAG, boot_from, make_upstream, pull_from_cache, renew_certificate
+from boot.kept_store import (
+    REPOSITORY,
+    TAG,
+    boot_from,
+    make_upstream,
+    name_former_program,
+    pull_from_cache,
+    renew_certificate,
+)
 from boot.recommended import FIRST_NODES, find_join_line
 from oci import make_image
 from paths import ROOT
@@ -31,6 +39,7 @@ def cluster(open_cluster, store):
         cluster.boot(*FIRST_NODES)
         cluster.members = list(cluster.nodes.values())
         cluster.on_all(lambda node: boot_from(node, store))
+        name_former_program(cluster.members[0])
         renew_certificate(cluster.members[0])
         cluster.wait_healthy()
         cluster.log_in((store / "password").read_text().strip())

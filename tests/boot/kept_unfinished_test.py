@@ -12,6 +12,7 @@ from boot.kept_store import (
     TAG,
     boot_from,
     log_in_as_before_adoption,
+    name_former_program,
     renew_certificate,
 )
 from boot.recommended import FIRST_NODES, VIP
@@ -31,6 +32,7 @@ def cluster(open_cluster, part):
         cluster.boot(*FIRST_NODES)
         cluster.members = [node for name, node in cluster.nodes.items() if (part / f"{name}.tar.xz").exists()]
         cluster.on_all(lambda node: boot_from(node, part))
+        name_former_program(cluster.members[0])
         yield cluster
 
 

@@ -102,12 +102,13 @@ def try_to_install(node, package):
 
 def install_with_demanded_edits(cluster, node, package):
     """Returns the keys that the package has demanded, having changed nothing, and that were then set."""
-    before = node.shell("dpkg-query --show regha; sha256sum /usr/sbin/reghad; pidof reghad")
+    describe = "dpkg-query --show regha; sha256sum /usr/sbin/reghad; systemctl show --property=MainPID reghad"
+    before = node.shell(describe)
     status, output = try_to_install(node, package)
     if status == 0:
         return []
     expect("nothing was upgraded" in output, output)
-    expect(node.shell("dpkg-query --show regha; sha256sum /usr/sbin/reghad; pidof reghad") == before, "it has begun")
+    expect((after := node.shell(describe)) == before, f"{before} has become {after}: {output}")
     keys = re.findall(r"set (require_login = false)", output)
     if "line for command" in output:
         keys += re.findall(r"\bcommand = \(.*?\)", node.shell("reghad -t --dump"))

@@ -18,6 +18,7 @@ from boot import distribution
 from boot.nspawn_machine import Machine
 from paths import BUILD
 from processes import run
+from registry import Registry
 from waiting import PATIENCE_S, LabError, wait_for
 
 VIP = "10.77.0.100"
@@ -30,12 +31,14 @@ CAPABILITIES = {"reghad": (), "regha-vrrp": (13, 14, 23), "regha-net": (12,),
                 "regha-launcher": (5, 6, 7)}
 REGISTRY_UNIT = "regha-registry@*.service"
 # Slower than the default, 100 ms: a unit has a guard, three intervals, to be back after kill -9.
+VERSION_2_KEYS = Registry(2).required_keys
 CONFIG = f"""nodes = ( {{ name = "n1"; address = "{Machine.ADDRESS}"; }},
           {{ name = "n2"; address = "10.77.0.12"; }} );
 virtual_routers = ( {{ vrid = 51; addresses = ( "{VIP}" ); advert_interval = "500ms"; }} );
-registries = ( {{ config = "/etc/regha/registry.yml"; require_login = false; }} );
+registries = ( {{ config = "/etc/regha/registry.yml"; store = {{ kind = "directory"; }};
+                 {VERSION_2_KEYS}}} );
 """
-SELECTED_CONFIG = CONFIG.replace("config = ", distribution.SELECTED.required_keys + "config = ")  # CONFIG runs 2.8
+SELECTED_CONFIG = CONFIG.replace(VERSION_2_KEYS, distribution.SELECTED.required_keys)
 REGISTRY = """version: 0.1
 log: { accesslog: { disabled: true } }
 storage: { filesystem: { rootdirectory: /var/lib/docker-registry } }

@@ -159,9 +159,7 @@ def test_program_that_one_node_lacks_is_rolled_back(cluster, substitute):
     for node in cluster.nodes[:2]:
         node.run("ln", "-s", cluster.registry.path, "/etc/registry-program")
     command = 'command = ("/etc/registry-program", "serve", "{bundle}/registry.yml"); '
-    if cluster.registry.required_keys:
-        return check_rolled_back(cluster, REGHA_CONF, cluster.registry.required_keys, command)
-    return check_rolled_back(cluster, REGHA_CONF, "config = ", command + "config = ")
+    return check_rolled_back(cluster, REGHA_CONF, cluster.registry.required_keys, f"require_login = false; {command}")
 
 
 @pytest.mark.long
