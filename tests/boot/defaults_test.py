@@ -37,7 +37,8 @@ def cluster(open_cluster):
 def describe(node):
     """The settings, the files with their owners and modes, the enabled units, and the limits of the CA."""
     script = f"""cat {REGHA_CONF} {CONFIG_YML} /etc/garage.toml
-        find /etc/regha /etc/docker/registry -path '*/shared/*' -o -name '*.before-setup' -o -printf '%p %u %g %m\\n' | sort
+        cd /etc
+        find regha docker/registry -path '*/shared/*' -o -name '*.before-setup' -o -printf '%p %u %g %m\\n' | sort
         systemctl list-unit-files --state=enabled --no-legend 'regha*' 'garage*'
         reghactl -j user list
         openssl x509 -noout -ext nameConstraints -in /etc/regha/ca.crt"""

@@ -60,7 +60,7 @@ class Demo:
         self.cluster.enter_context(self.client).start(self.cluster.lan, "10.0.0.201")
         self.client.start_daemon(DOCKERD, "docker version")
         self.client.paste(printed_commands(first), self.cluster.client.login[1])
-        self.log("a fourth machine has pasted the client commands that setup prints")
+        self.log("another machine has pasted the client commands that setup prints")
         self.client.shell(f"cd /opt; head -c {LAYER_MB}MB /dev/urandom >data; tar -c data | docker import - {IMAGE}")
         self.client.shell(f"docker push {IMAGE}; docker rmi {IMAGE}")
         self.log(f"docker has pushed {IMAGE}, {LAYER_MB} MB")

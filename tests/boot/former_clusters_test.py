@@ -55,6 +55,7 @@ def create_migrated(open_cluster, former, directory):
     design = Design("active-standby", "/usr/bin/killall -0 minio", has_distribution_3=False)
     cluster = open_cluster(KeepalivedCluster, design=design, package=former, build=former).create()
     cluster.migrate(page=page)
+    cluster.client = cluster.client.using(follows_redirects=True)
     return cluster
 
 

@@ -45,8 +45,9 @@ def test_upgraded_node_warns_until_garage_is_durable():
         # cmake --install skips a file whose time is within a second of its source, which it has just generated.
         machine.run("touch", "-d", "@0", f"{UNITS}/reghad.service")
         shell("sed '1i data_fsync = true' /etc/garage.toml >/root/durable.toml")  # Setup would refuse the real file.
-        shell(f"/usr/lib/regha/after-install; echo {secret} | reghactl setup --yes --open --no-tls --nodes {machine.address} "
-              f"--address 10.77.0.100 --access-key {key} --secret-file - --garage-config /root/durable.toml")
+        shell(f"/usr/lib/regha/after-install; echo {secret} | reghactl setup --yes --open --no-tls "
+              f"--nodes {machine.address} --address 10.77.0.100 "
+              f"--access-key {key} --secret-file - --garage-config /root/durable.toml")
         wait_for_codes(machine, {"garage-unchecked"})
         machine.install(BUILD)
         shell("/usr/lib/regha/after-install --restart")

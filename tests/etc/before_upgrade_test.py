@@ -75,7 +75,7 @@ def test_it_stops_if_this_release_would_refuse_the_files(stage, case):
     configure(stage, keys, config, second_node)
     demands, validation = check(stage), stage.sh("reghad -t", None)
     if step:
-        assert step in demands and validation.returncode != 0 and step in validation.stderr, (demands, validation.stderr)
+        assert step in demands and validation.returncode != 0 and step in validation.stderr, (demands, validation)
     else:
         assert not demands and validation.returncode == 0, (demands, validation.stderr)
 

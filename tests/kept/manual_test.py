@@ -25,7 +25,8 @@ def former_uses():
     entries = dict(ENTRY.findall(read_former("man/reghactl.1.md")))
     uses = {(name, None) for name in entries}
     for name, body in entries.items():
-        uses |= {(name, option) for item in re.findall(r"^- `(-[^`]*)`:", body, re.M) for option in OPTION.findall(item)}
+        items = " ".join(re.findall(r"^- `(-[^`]*)`:", body, re.M))
+        uses |= {(name, option) for option in OPTION.findall(items)}
     text = read_former("README.md", "man/*.md").replace("\\\n", "")
     for line in re.findall(r"\breghactl ([^`|;&\n]*)", text):
         if names := [name for name in entries if f"{line} ".startswith(f"{name} ")]:
@@ -52,4 +53,5 @@ def test_what_is_gone_has_an_upgrade_step(former_uses):
 
 
 def test_a_missing_command_and_option_are_found():
-    assert set(find_missing({("gc", "--dry-run"), ("gc", "--gone"), ("user rename", None)})) == {"--gone", "user rename"}
+    uses = {("gc", "--dry-run"), ("gc", "--gone"), ("user rename", None)}
+    assert set(find_missing(uses)) == {"--gone", "user rename"}

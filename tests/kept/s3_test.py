@@ -13,7 +13,6 @@ from kept import breaks, s3_stage, speaker
 from kept.releases import STAGE_MARKS, releases_with
 from kept.s3_stage import LOCK, UNTAGGED, gc, shown
 from kept.stage import check
-from waiting import wait_for
 
 pytestmark = [*STAGE_MARKS, pytest.mark.sanitized]
 

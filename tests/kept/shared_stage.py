@@ -96,7 +96,7 @@ def sample(nodes, name):
 
 
 def check_installed(node, directory, converted=()):
-    """The node has the kept configuration files, with their contents, owners and modes. Those in `converted` may differ."""
+    """The node has the kept configuration files with their owners and modes, and their contents unless `converted`."""
     found, expected = snapshot(node, *CONFIG_DIRECTORIES), configuration_files(load(directory))
     different = [line for line, content in expected.items()
                  if line not in found or (found[line] != content and not line.endswith(converted))]

@@ -49,7 +49,7 @@ class CachingGarage(garage.GarageCluster):
     registry_extra = ""
 
     def configure(self):
-        super().configure(registry_extra=self.registry_extra + 'gc = { grace = "1s"; settle = "3s"; keep_deleted = "0s"; }; ')
+        super().configure(registry_extra=self.registry_extra + f'gc = {{ grace = "1s"; settle = "3s"; {NO_UNDO} }}; ')
         text = (self.nodes[0].etc / registry.PATH.removeprefix("/etc/")).read_text()
         self.write(registry.PATH, text.replace("  delete:", CACHE + "  delete:"), 0o640, "docker-registry")
 

@@ -154,7 +154,8 @@ def test_rules_reach_every_node_and_survive_a_mistake(cluster):
 
 def test_rules_that_leave_the_access_alone_close_no_port(cluster):
     cluster.set_rules("add_header X-Site main always;")
-    wait_for("the header", lambda: all(cluster.get(node, "/v2/").getheader("X-Site") for node in cluster.nodes), 60, 0.2)
+    for node in cluster.nodes:
+        wait_for("the header", lambda node=node: cluster.get(node, "/v2/").getheader("X-Site"), 60, 0.2)
     cluster.wait_for_open_ports(5000, 5002)
     remove_rules(cluster)
 

@@ -16,7 +16,7 @@ import registry
 from default_cluster import USER, DefaultCluster, RolesCluster
 from pulling_client import PullingClient
 from real_clients import REFUSAL, RealClient
-from shared_config import REGHA_CONF, files_of, path_of, run
+from shared_config import files_of, path_of, run
 from waiting import wait_for
 
 pytestmark = pytest.mark.cluster(make=DefaultCluster, fresh=True)

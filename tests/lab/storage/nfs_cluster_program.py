@@ -23,7 +23,7 @@ from waiting import wait_for
 MOUNT_POINT, REGHA_CONF = "/srv/nfs", "/etc/regha/regha.conf"
 EXPORTS_LINE, FSTAB_LINE = guide.blocks("Shared directory", "text", page=guide.STORAGE)
 MOUNT_COMMANDS, SETUP_COMMAND = guide.blocks("Shared directory", page=guide.STORAGE)
-SETUP_COMMAND = SETUP_COMMAND.replace(" setup ", " setup --open --no-tls ")  # The clients here have neither TLS nor a login.
+SETUP_COMMAND = SETUP_COMMAND.replace(" setup ", " setup --open --no-tls ")
 DOCUMENTED = FSTAB_LINE.split()[3]
 JOIN_COMMAND = "reghactl setup --yes --join /media/join"
 
@@ -86,7 +86,8 @@ class NfsCluster:
     def apply_grace(self, grace):
         path = self.nodes[0].etc / "regha/regha.conf"
         settings = f'gc = {{ grace = "{grace}"; settle = "2s"; keep_deleted = "0s"; }};'
-        path.write_text(re.sub(r"gc = \{[^}]*\};", "", path.read_text()).replace("config = ", f"{settings} config = ", 1))
+        text = re.sub(r"gc = \{[^}]*\};", "", path.read_text())
+        path.write_text(text.replace("config = ", f"{settings} config = ", 1))
         self.nodes[0].ctl("apply", seconds=180)
         self.wait_ready()
 

@@ -105,7 +105,8 @@ def test_unsafe_options_restrict_setup_serving_and_gc(cluster):
     first, second = nodes = cluster.nodes
     subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", cluster.shared / "redirect.so"], input=REDIRECT,
                    text=True, check=True)
-    commands = (f"reghactl setup --yes --open --no-tls --folder /media/registry --nodes {ADDRESSES['n1']},{ADDRESSES['n2']} "
+    commands = (f"reghactl setup --yes --open --no-tls --folder /media/registry "
+                f"--nodes {ADDRESSES['n1']},{ADDRESSES['n2']} "
                 f"--address {VIP}; {PRINT_JOIN_FILE} >/media/join", "reghactl setup --yes --join /media/join")
     for node, command in zip(nodes, commands, strict=True):
         node.run("sh", "-c", "rm -rf /etc/regha/* /etc/docker/registry/*")

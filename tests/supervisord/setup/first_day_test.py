@@ -183,14 +183,15 @@ def test_a_correction_finds_a_moved_certificate(node):
 def test_a_correction_takes_over_only_the_backup_of_its_draft(node):
     dialogue = {"port 443": "", "Daily backup": "/run/backup/", "Make these": "y"}
     node.shell("mkdir /run/backup")
-    assert "recovery key outside" in node.converse(f"{DRAFT} --recommended --public-name {NAME}", dialogue, "Next:")
+    line = f"{DRAFT} --recommended --public-name {NAME}"
+    assert "recovery key outside" in node.converse(line, dialogue, "Next:")
     node.ctl("backup --confirm")  # The storage is empty.
     assert "answers are saved" in node.ctl("setup --yes --folder relative", fails=True)
     output = node.ctl(f"{CORRECTION} --folder /var/lib/images")
     assert "recovery key outside" in output and '"/run/backup"' in node.read(CONF), output
     node.ctl("backup --confirm")
     node.ctl("reset --yes")
-    assert "snapshots of another cluster" in node.converse(f"{DRAFT} --recommended --public-name {NAME}", dialogue, "Next:")
+    assert "snapshots of another cluster" in node.converse(line, dialogue, "Next:")
     assert "snapshots of another cluster" in node.ctl(CORRECTION)
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Checks what regha-setup plans, writes and refuses, without root.
 
-Each case has an empty machine in a user namespace. No daemon runs there, and all users but regha and regha-hook have the ID 0.
+Each case has an empty machine in a user namespace. No daemon runs there, and root owns every file.
 """
 
 import base64
