@@ -328,6 +328,8 @@ int setup_questions_complete(const struct setup_machine *machine, enum setup_ste
 {
     const struct setup_answers *guess = &machine->guessed_values;
     struct setup_answers *answers = &choices->answers, defaults = {.node_count = 0};
+
+    setup_store_avoid_lost_vip(machine, answers);
     const bool has_s3_setting = setup_answers_has_s3_setting(answers);
     bool checks_storage = choices->garage_config_path || concerns_storage(machine, answers);
 

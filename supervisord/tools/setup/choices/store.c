@@ -337,3 +337,18 @@ int setup_store_edit_config(char **text, const struct setup_machine *machine,
         return settings_edit_remove(text, STORE_GROUP_PATH, err);
     return 0;
 }
+
+void setup_store_avoid_lost_vip(const struct setup_machine *machine, struct setup_answers *answers)
+{
+    const struct setup_answers *saved = &machine->configured_values;
+    struct address host, vip;
+    struct url url;
+
+    if (!setup_machine_is_being_rebuilt(machine) || answers->minio_url[0] != '\0' ||
+        answers->directory[0] != '\0' || url_parse(saved->minio_url, &url) != URL_OK ||
+        address_parse(url.host, &host) < 0 || address_parse(saved->virtual_address, &vip) < 0 ||
+        !address_is_same(&host, &vip))
+        return;
+    snprintf(answers->minio_url, sizeof(answers->minio_url), "%s://127.0.0.1:%u", url.scheme,
+             url.port);
+}

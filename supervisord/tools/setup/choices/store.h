@@ -30,4 +30,7 @@ int setup_store_identify(const struct setup_machine *machine, struct setup_choic
 int setup_store_edit_config(char **text, const struct setup_machine *machine,
                             const struct setup_answers *answers, struct err *err);
 
+/* Nobody has the VIP before a rebuild, so a storage behind it is replaced by each node's own server. */
+void setup_store_avoid_lost_vip(const struct setup_machine *machine, struct setup_answers *answers);
+
 #endif
