@@ -10,6 +10,7 @@ import subprocess
 import sys
 import time
 
+import registry
 from check_run import ACTIVE_STEPS, ROOT, RUNNING, Aside, Summary, end, is_configured, last, run
 from progress import Progress
 from waiting import LabError
@@ -54,6 +55,13 @@ def select_build() -> Commands:
     return [["cmake", "--preset", "demo", "-DBUILD_TESTING=OFF"], compile_programs]
 
 
+def select_registry() -> None:
+    """Compiling Distribution 3 would take a third of the preparation."""
+    if not os.environ.get("REGHA_LAB_REGISTRY") and not registry.find_without_building(3):
+        print("demo: the registry is Debian's docker-registry 2.8; REGHA_LAB_REGISTRY=3 builds Distribution 3")
+        os.environ["REGHA_LAB_REGISTRY"] = "2"
+
+
 def plan_jobs(store: str) -> list[Job]:
     storage_jobs = {
         "minio": Job("fetching MinIO", python("minio", "require()"), needs_packages=False),
@@ -61,7 +69,7 @@ def plan_jobs(store: str) -> list[Job]:
     }
     return [
         Job("installing the machines' Debian", python("boot.nspawn_machine", "make_root(print)"), needs_packages=False),
-        Job("building the registry", python("registry", "program()"), needs_packages=False, niceness=5),
+        Job("preparing the registry", python("registry", "program()"), needs_packages=False, niceness=5),
         Job("fetching docker", python("real_clients", "search_path('docker')")),
         storage_jobs[store],
         Job("building regha", select_build(), niceness=10),
@@ -104,6 +112,7 @@ def main() -> None:
     os.environ.setdefault("REGHA_GARAGE", "crate")
     os.environ.setdefault("REGHA_MINIO", "any")
     os.environ.setdefault("REGHA_DISTRIBUTION", "any")
+    select_registry()
     with (
         subprocess.Popen([ROOT / "tests/bootstrap", f"--demo={options.store}"]) as installation,
         Progress(lambda: ", ".join(ACTIVE_STEPS) or "fetching packages"),

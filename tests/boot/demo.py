@@ -35,6 +35,10 @@ def sent_bytes(node):
     return int(run("ip", "netns", "exec", node.name, "cat", "/sys/class/net/eth0/statistics/tx_bytes"))
 
 
+def gets_clients(node):
+    return any(row["node"] == node.node_name and row["state"] == "serves" for row in node.show_json("shares"))
+
+
 class Demo:
     def __init__(self, cluster, store):
         self.cluster, self.store, self.started = cluster, store, time.monotonic()
@@ -104,12 +108,12 @@ class Demo:
     def hang_storage_server(self):
         print("\n== The Active node's storage server hangs")
         active = self.cluster.active()
-        self.activity = "waiting for the VIP to move"
+        self.activity = "waiting for the nodes to notice"
         active.shell(f"pkill -STOP -x {self.store}")
         started = time.monotonic()
         self.log(f"{self.store} on {active.node_name} still accepts connections, but no longer answers")
-        wait_for("another Active node", lambda: self.cluster.active() is not active, 120, 0.1)
-        self.log(f"{time.monotonic() - started:.1f} s later, {self.cluster.active().node_name} had the VIP")
+        wait_for("the other nodes to take its clients", lambda: not gets_clients(active), 120, 0.1)
+        self.log(f"{time.monotonic() - started:.1f} s later, the other nodes had all clients")
         self.activity = "docker is pulling"
         self.client.shell(f"docker pull {IMAGE}; docker rmi {IMAGE}")
         self.log("docker has pulled the image")

@@ -156,6 +156,11 @@ class BootedNode(Machine):
     def unplug(self):
         run("ip", "-n", self.name, "link", "set", "eth0", "down")
 
+    def close(self):
+        if self.leader and self.nspawn.poll() is None:
+            self.power_off(orderly=False)
+        super().close()
+
 
 class Node(BootedNode):
     """Has Garage on a disk of its own. The disk and the power can fail."""
@@ -199,11 +204,6 @@ class Node(BootedNode):
             "find etc/regha etc/docker/registry var/lib/regha -mindepth 1 -delete"
         )
         run("sh", "-ec", script, cwd=self.root)
-
-    def close(self):
-        if self.leader and self.nspawn.poll() is None:
-            self.power_off(orderly=False)
-        super().close()
 
 
 class BootedCluster(contextlib.ExitStack):
