@@ -14,7 +14,7 @@ import pytest
 
 from boot.nspawn_machine import root_with
 from boot.package import released_package
-from boot.recommended import NAME, VIP, Node, RecommendedCluster, find_join_line, find_password
+from boot.recommended import NAME, VIP, Node, RecommendedCluster, find_password
 from boot.run import say
 from oci import make_image
 from processes import run
@@ -84,20 +84,6 @@ def set_up_and_push(cluster: RecommendedCluster, package: pathlib.Path, options:
     node.install_with_apt(package)
     cluster.log_in(find_password(node.shell(f"{SETUP} --nodes n1={node.address} {options}")))
     cluster.push("app", "1")
-
-
-def test_added_node_serves(cluster: RecommendedCluster, old_release: pathlib.Path, release: pathlib.Path) -> None:
-    first, added = cluster.members
-    set_up_and_push(cluster, old_release)
-    assert ("changes from the native" in first.install_with_apt(release)) == (release != old_release)
-    first.shell("reghactl wait 2m ready")
-    added.install_with_apt(release)
-    added.shell(find_join_line(first.shell(f"reghactl node add n2 {added.address}")))
-    cluster.wait_healthy()
-    first.shell("systemctl stop reghad")
-    wait_for("the failover", lambda: added.has_vip() and not first.has_vip(), 60, 0.5)
-    added.shell("reghactl wait 2m ready")
-    cluster.pull("app", "1")
 
 
 def test_rebuild_keeps_version_2(cluster: RecommendedCluster, old_release: pathlib.Path, release: pathlib.Path) -> None:

@@ -44,7 +44,7 @@ def test_issuer():
         )
         wait_for("a token", lambda: ask() == "200", 60, 0.1)
         line = "adopted:{ADOPTED}$apr1$Zr3kQ9xa$dOt5GPvxdnd25BbUHDl5Z0"
-        machine.run("sh", "-ec", f"echo '{line}' >>/etc/regha/htpasswd; reghactl apply", seconds=300)
+        machine.run("sh", "-ec", f"echo '{line}' >>/etc/regha/htpasswd; reghactl bundle publish", seconds=300)
         wait_for("a token for the apr1 password", lambda: ask("adopted:secret") == "200", 60, 0.1)
         before = machine.pid("regha-issuer")
         machine.run("systemctl", "kill", "--signal=KILL", "regha-issuer")

@@ -74,14 +74,6 @@ def make_self_contained(native: pathlib.Path, folder: pathlib.Path) -> SelfConta
     return SelfContained(next(output.glob("*.deb")), next(output.glob("*.rpm")))
 
 
-def make_build(folder, commit):
-    tree = clone(folder, commit)
-    say(f"   building {commit}: some minutes")
-    run("cmake", "-G", "Ninja", "-S", tree, "-B", tree / "build", seconds=300)
-    run("cmake", "--build", tree / "build", seconds=3000)
-    return tree / "build"
-
-
 def install(machine, package):
     """The machine has all that the package depends on."""
     shutil.copy(package, machine.root / "root/regha_1_all.deb")

@@ -5,7 +5,7 @@ import contextlib
 import pytest
 
 from boot.nspawn_machine import Machine
-from boot.package import CASES, an_upgrade_from_a_former_package, make_build, released_package
+from boot.package import CASES, an_upgrade_from_a_former_package
 from boot.run import REGISTRY, run_case, say
 from paths import BUILD
 
@@ -32,14 +32,13 @@ class TestThisBuild:
 
 
 @pytest.mark.long
-class TestFormerCommits:
+class TestLatestRelease:
     @pytest.fixture(scope="class")
-    def machine(self, work, package):
-        former_package = released_package("21760ad")
-        with booted(work, package, make_build(work, "536d5bb")) as machine:
-            machine.former_package = former_package
+    def machine(self, work, package, former):
+        with booted(work, package, BUILD) as machine:
+            machine.former_package = former
             yield machine
 
     @pytest.mark.parametrize("case", [*CASES, an_upgrade_from_a_former_package])
-    def test_over_former_commits(self, machine, case):
+    def test_over_the_latest_release(self, machine, case):
         return run_case(case, machine)

@@ -1,23 +1,16 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A cluster of 0.4.0 moves to the self-contained package and Distribution 3, and back, under load."""
+"""A cluster of the latest release with 2.8 moves to the self-contained package and Distribution 3, and back, under load."""
 
 import pytest
 
 import registry
 from boot import distribution
 from boot.operate import follow, install_in_turn, under_load, wait_for_registry_version
-from boot.package import released_package
 from boot.recommended import ADDRESSES, find_join_line
 from waiting import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.steps]
 NOTE = "[registry-unmaintained]"
-
-
-@pytest.fixture(scope="module")
-def former():
-    """The last release that knows only Distribution 2.8."""
-    return released_package("98571cfe")
 
 
 @pytest.fixture(scope="module")
@@ -48,7 +41,7 @@ def registry_pids(cluster):
     return [node.shell("pidof docker-registry") for node in cluster.members]
 
 
-def test_older_nodes_reject_the_upgrade(cluster, self_contained):
+def test_nodes_without_the_program_reject_the_upgrade(cluster, self_contained):
     node = cluster.members[2]
     with under_load(cluster):
         install_in_turn(cluster, [node], self_contained.deb)

@@ -52,7 +52,7 @@ class SmallDisks:
     mode = "active-active"
 
     def configure(self, **_):
-        super().configure(registry_extra=self.registry_extra + 'gc = { settle = "1s"; }; ',
+        super().configure(registry_extra=self.registry_extra + 'gc = { settle = "1s"; keep_deleted = "0s"; }; ',
                           extra='policy = { readonly_hold = "2s"; };\n')
         for node in self.nodes:
             path = node.etc / "regha/regha.conf"

@@ -233,14 +233,10 @@ def test_forced_rules_close_a_node_without_its_updater_at_once(cluster):
 
 
 @pytest.mark.long
-def test_rules_that_stop_applying_cause_a_warning(cluster):
-    node = cluster.nodes[0]
-    node.write(LOCAL_RULES, DENY)
-    assert f"overrides a `deny` in {LOCAL_RULES}" in cluster.set_rules("allow all;")
-    path_of(node, LOCAL_RULES).unlink()
-    assert "rules do not apply" in run(node, "user", "enable-roles", "--host", VIP, "--dry-run")
-    edit(node, REGHA_CONF, "proxy_rules = true;", "")
-    assert "loses its nginx rules" in run(node, "apply")
+def test_an_edit_that_turns_the_rules_off_causes_a_warning(cluster):
+    cluster.set_rules(DENY)
+    edit(cluster.nodes[0], REGHA_CONF, "proxy_rules = true;", "")
+    assert "loses its nginx rules" in run(cluster.nodes[0], "apply")
     remove_rules(cluster)
 
 

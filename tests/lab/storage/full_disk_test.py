@@ -248,7 +248,7 @@ def test_full_with_an_undo_period(cluster, store):
     """A deletion frees nothing until the option from the hint ends the undo period."""
     for node in cluster.nodes:
         path = node.etc / "regha/regha.conf"
-        path.write_text(path.read_text().replace("gc = {", 'gc = { keep_deleted = "72h";', 1))
+        path.write_text(path.read_text().replace('keep_deleted = "0s";', "", 1))
     cluster.start_and_wait()
     client, node = push_first_image(cluster), cluster.nodes[1]
     push_until_refused(cluster, client)

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -138,5 +139,6 @@ int main(void)
         TEST(stamped_files_need_no_conversion),
     };
 
+    setenv("REGHA_STAGE_DIR", "/tmp", 1); /* Only root can write to the default. */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -254,5 +254,7 @@ def test_with_ansible():
         expect(stages[1], 1, "reghactl node", "--nodes", f"{NODE} {OTHER} 192.0.2.13")
         assert changed(stages[1], "--bucket", "other")
         assert all("bucket: 'other'" in stage.read(CONFIG) for stage in stages)
+        for option in ("--permit=registry.example.org", "--finish"):
+            stages[0].machine.run("reghactl", "certificate", "replace-ca", option, seconds=180)
         run_playbook(stages, "--extra-vars=regha_public_name=registry.example.org")
         assert all("https://registry.example.org:5002/token" in stage.read(CONFIG) for stage in stages)

@@ -26,7 +26,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             connection = http.client.HTTPSConnection(host, context=context)
         else:
             connection = http.client.HTTPConnection(host)
-        connection.request(self.command, self.path, headers={**self.headers, "X-Forwarded-Proto": "https"})
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        connection.request(self.command, self.path, body, {**self.headers, "X-Forwarded-Proto": "https"})
         response = connection.getresponse()
         self.reply(response.status, response.getheaders(), response.read())
 
@@ -46,6 +47,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.reply(502)
 
     def do_POST(self):
+        self.do_GET()
+
+    def do_PATCH(self):
+        self.do_GET()
+
+    def do_DELETE(self):
         self.do_GET()
 
 

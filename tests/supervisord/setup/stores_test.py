@@ -14,7 +14,7 @@ from waiting import wait_for
 
 pytestmark = [pytest.mark.root, pytest.mark.sanitized]
 
-CLUSTER = ("--nodes", NODE, "--address", ADDRESS)
+CLUSTER = ("--nodes", NODE, "--address", ADDRESS, "--open", "--no-tls")
 
 
 @pytest.fixture

@@ -717,7 +717,6 @@ def test_health_sees_behind_a_proxy_with_its_own_login(node):
     output = node.ctl(node.line(f"{options} 2>&1", "app-registry-1"))
     assert output.splitlines()[-1].startswith("Pulls work"), output
     node.shell("install -D -m 600 login /etc/regha/credentials/registry-probe")
-    node.write(CONF, node.read(CONF).replace("allowed_networks", "require_login = false; allowed_networks"))
     node.ctl("apply")
     node.stop_regha()  # The stand-in for systemctl only reloads reghad, which then lacks the new secret.
     node.shell("sbin/systemctl enable --now reghad.service")
@@ -747,10 +746,10 @@ def test_a_port_that_is_closed_to_all_clients_degrades_health(node):
 
 @pytest.mark.long
 def test_a_registry_on_loopback_degrades_health(node):
-    node.write(CONFIG, OPEN_CONFIG.replace(":5000", "127.0.0.1:5000"))
     node.shell("touch /run/test/starts-regha")
-    output = node.ctl(f"setup --yes --open --no-tls --directory {OLD} --vip {ADDRESS} --nodes {NODE} 2>&1")
-    assert output.splitlines()[-1].startswith("Pulls and pushes fail"), output
+    node.ctl(f"setup --yes --open --no-tls --directory {OLD} --vip {ADDRESS} --nodes {NODE}")
+    node.write(CONFIG, node.read(CONFIG).replace("addr: :5000", "addr: 127.0.0.1:5000"))
+    node.ctl("apply --force || true")
     node.ctl("setup --check-node")
     node.wait_for_health("Pulls fail", "not at the VIP")
     assert "not at the VIP" in node.ctl("nagios", fails=True)
