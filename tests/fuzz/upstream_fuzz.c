@@ -7,6 +7,7 @@
 #include "base/bundle.h"
 #include "base/strbuf.h"
 #include "supervisord/bundle/upstream.h"
+#include "supervisord/distribution/registry_upstream.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
@@ -35,7 +36,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         {{BUNDLE_ITEM_CONFIG_FILE, "", text, config_bytes},
          {BUNDLE_ITEM_FILE, "/l", newline + 1, size - config_bytes},
          {BUNDLE_ITEM_ARGUMENT, "", "/none", 5},
-         {BUNDLE_ITEM_ENV_VARIABLE, BUNDLE_UPSTREAM_LOGIN_VARIABLE, "/l", 2}}};
+         {BUNDLE_ITEM_ENV_VARIABLE, REGISTRY_UPSTREAM_LOGIN_VARIABLE, "/l", 2}}};
     const size_t encoded_bytes = bundle_get_encoded_size(&bundle);
     uint8_t *encoded = malloc(encoded_bytes);
 

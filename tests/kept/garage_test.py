@@ -70,6 +70,22 @@ def check_recovery(nodes, node):
     wait_ready(nodes, node)
 
 
+def test_a_damaged_record_or_that_of_another_pause_deletes_nothing(nodes, former):
+    node, record = former.node, sample(nodes, "gc-intent")
+    interrupt_collection(nodes, node)
+    (node.root / MARKER).write_bytes(recorded(nodes, "gc-closed"))
+    objects = json.loads(sample(nodes, "bucket.json")).keys()
+    nodes.put({INTENT: record + b"5 other\n"})
+    done = node.run("regha-admin", "finish-gc", check=False, seconds=120)
+    check("the damage is named", done.returncode != 0 and "is damaged" in done.stderr, done.stderr)
+    check("the marker and the record stay", (node.root / MARKER).exists() and nodes.get(INTENT)[INTENT])
+    nodes.put({INTENT: b"0" * 16 + record[16:]})
+    nodes.start([node])
+    wait_ready(nodes, node)
+    check("the record is emptied", not (node.root / MARKER).exists() and nodes.get(INTENT)[INTENT] == b"")
+    check("nothing is deleted", objects <= set(nodes.keys()), objects - set(nodes.keys()))
+
+
 def test_an_interrupted_pause_is_finished_before_the_start(nodes, former):
     interrupt_collection(nodes, former.node)
     start_with_marker(nodes, former.node, recorded(nodes, "gc-closed"))

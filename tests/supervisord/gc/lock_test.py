@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.sanitized, pytest.mark.usefixtures("
 
 OLDEST_TAG = "repositories/ci/_manifests/tags/b0/current/link"
 PROGRAM = PROGRAMS / "regha-gc"
-LOCKS, INTENT = "regha/gc-locks/", "regha/gc-intent"
+LOCKS = "regha/gc-locks/"
 
 
 class WithGarbage(unittest.TestCase):
@@ -283,50 +283,3 @@ class WithClock(WithGarbage):
     def test_an_unknown_object_among_the_claims_stops_gc(self):
         self.store.put(f"{LOCKS}notes", "")
         self.refuses("is invalid")
-
-
-class Recovery(WithGarbage):
-    """The record is that of an older collector, whose DELETE of a link has reached a single copy."""
-
-    def setUp(self):
-        self.prepare(FakeGarage())
-        self.addCleanup(self.store.server_close)
-        self.addCleanup(self.store.shutdown)
-        self.link = next(key for key in self.store.keys() if self.garbage in key and key.endswith("/link"))
-
-    def fail_requests(self, failing_verb, failing_key):
-        self.store.fault = lambda verb, key: (verb, key) == (failing_verb, failing_key) and error(503, "ServiceUnavailable")
-
-    def interrupt(self):
-        """Returns the ID of the pause."""
-        self.store.put(INTENT, f"{7:016x}\n{len(self.link)} {self.link}\n")
-        return 7
-
-    def recover(self, pause_id, **job):
-        return self.collect(task="recover", readonly=True, interrupted=pause_id, **job).reason
-
-    def test_an_unanswered_deletion_is_repeated_only_until_a_node_resumes(self):
-        pause_id, before = self.interrupt(), self.store.keys()
-        self.assertEqual((self.recover(pause_id), before - self.store.keys()), ("", {self.link}))
-        self.store.layer("garbage")
-        self.assertEqual((self.recover(pause_id, cluster="the next node"), self.store.keys()), ("", before))
-
-    def test_a_failed_recovery_keeps_the_record_and_the_lock(self):
-        pause_id = self.interrupt()
-        self.fail_requests("DELETE", self.link)
-        self.assertIn("cannot be deleted", self.recover(pause_id))
-        self.fail_requests(None, None)
-        self.assertEqual([key.startswith(f"{LOCKS}n1_") for key in self.store.objects if key.startswith(LOCKS)], [True, True])
-        self.assertEqual((self.recover(pause_id), self.link in self.store.keys()), ("", False))
-
-    def test_a_recovery_fails_unless_it_can_empty_the_record(self):
-        self.fail_requests("PUT", INTENT)
-        self.assertIn("cannot be written", self.recover(1))
-
-    def test_a_record_of_another_pause_or_a_damaged_one_deletes_nothing(self):
-        pause_id, before = self.interrupt(), self.store.keys()
-        record = self.store.objects[INTENT][0]
-        self.store.put(INTENT, record + "5 other\n")
-        self.assertIn("is damaged", self.recover(pause_id))
-        self.store.put(INTENT, record)
-        self.assertEqual((self.recover(pause_id ^ 2), self.store.keys()), ("", before))
