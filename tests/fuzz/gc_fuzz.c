@@ -9,6 +9,7 @@
 #include "supervisord/tools/admin/migration/gc_pause.h"
 #include "supervisord/tools/gc/inventory/cache.h"
 #include "supervisord/tools/gc/mark.h"
+#include "supervisord/tools/gc/removal/journal.h"
 #include "supervisord/tools/gc/retention.h"
 #include "supervisord/tools/gc/retention/keep_file.h"
 #include "supervisord/tools/gc/untagged.h"
