@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A cluster of the latest release with 2.8 moves to the self-contained package and Distribution 3, and back, under load."""
+"""A cluster with 2.8 moves to the self-contained package and Distribution 3, and back, under load."""
 
 import pytest
 
