@@ -14,7 +14,7 @@ from waiting import wait_for
 
 LAYER_BYTES = 4_000_000
 SLOW_KBIT = 200  # the layer then takes 160 s
-FORMER_LIMIT_S = 35
+SLOW_TRANSFER_S = 35
 GRACE_S = 60  # protects the blobs that the clients push before their manifests
 SURVIVE_POWER_FAILURE = {"docker pull", "docker push", "containerd pull", "buildkit pull", "crane push"}
 
@@ -58,7 +58,7 @@ def test_changes(cluster):
         run(node, "certificate", "renew")
         edit(node, registry.PATH, "level: warn", "level: error")
         run(node, "apply")
-        let_pass(FORMER_LIMIT_S)
+        let_pass(SLOW_TRANSFER_S)
     assert transfer_across(cluster, change) == {}
 
 

@@ -19,7 +19,7 @@ from upgrade import build, replace
 from waiting import wait_for
 
 LONG_S = 300
-FORMER_LIMIT_S = 35
+SLOW_TRANSFER_S = 35
 ROLLING_DELAY_S = 20  # the second node's turn in a rolling restart: twice start_timeout
 PROCESSES_MAX = 7  # with stalled clients; nine are possible only while all have transfers
 
@@ -184,12 +184,12 @@ def test_upgrade_corrects_the_timeout(cluster):
     cluster.nodes[0].run("cp", "-a", ROOT / "build/bin", "/media/coming")
     for node in cluster.nodes:
         replace(cluster, node, "/media/coming")
-    keep_going(transfers, 2 * FORMER_LIMIT_S)
+    keep_going(transfers, 2 * SLOW_TRANSFER_S)
     transfers.finish()
     wait_for("each registry to restart", lambda: all(
         registry_of(node)["pid"] not in (None, 0, pids[node]) for node in cluster.nodes), 60, every=0.3)
     cluster.wait_all_serve()
     transfers = LongTransfers(cluster, digest)
     renew_certificate(cluster)
-    keep_going(transfers, transfers.seconds + FORMER_LIMIT_S)
+    keep_going(transfers, transfers.seconds + SLOW_TRANSFER_S)
     transfers.finish()
